@@ -14,7 +14,7 @@ import { type Recording, useRecording } from '../live/recording.ts';
 import { useRouteQuery } from '../route/router.ts';
 import { useDerivedFromNow } from '../state/clock.ts';
 import { useStore } from '../state/store.ts';
-import { trimBeforeCreation, seriesStartTime } from './birth.ts';
+import { trimBeforeCreation, seriesStartTime } from './trim-before-creation.ts';
 import {
   ChartSubjectContext,
   ChartControlsContext,
@@ -26,7 +26,7 @@ import {
 import { Crosshair, CrosshairKeys } from './crosshair.tsx';
 import { EventLane } from './event-lane.tsx';
 import { NodeLegend } from './legend.tsx';
-import { leaderSeriesKeys } from './reigns.ts';
+import { leaderSeriesKeys } from './leader-terms.ts';
 import { ZonedTimeAxis } from './time-axis-row.tsx';
 import { TimeBar } from './time-bar.tsx';
 import { isolatedLineGroup } from './use-chart.ts';

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { seriesValueAt } from '../live/rows.ts';
-import { trimBeforeCreation } from './birth.ts';
+import { trimBeforeCreation } from './trim-before-creation.ts';
 import { findDataGaps } from './gaps.ts';
 import { recorded } from './recording-under-test.ts';
-import { leaderTermsIn } from './reigns.ts';
+import { leaderTermsIn } from './leader-terms.ts';
 
 const seconds = (one: { fromUnixMs: number; toUnixMs: number }) => `${one.fromUnixMs / 1000}-${one.toUnixMs / 1000}`;
 

@@ -2,7 +2,7 @@
 import { memo, useContext } from 'react';
 import { ChartSubjectContext, useShownRecording } from './chart-context.ts';
 import { useEventSpans } from './event-lane.tsx';
-import { leaderTermsIn, availabilityPeriodsIn } from './reigns.ts';
+import { leaderTermsIn, availabilityPeriodsIn } from './leader-terms.ts';
 import { positionOnAxis } from './time-axis.ts';
 
 /** More changes of leader than this are not drawn, because the lines would cover the chart. The leader's lane shows all. */

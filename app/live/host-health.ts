@@ -1,6 +1,6 @@
 /** The engine's judgement of the hosts' health. */
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
-import { fromJsonDiffs } from '../../electron/contract/changes.ts';
+import { fromJsonDiffs } from '../../electron/contract/json-diff.ts';
 import type { HostHealth, HostHealthSummary } from '../../electron/contract/host-health.ts';
 import { whileVisible } from '../state/attention.ts';
 import { calls } from '../state/calls.ts';

@@ -1,7 +1,7 @@
 import { CSPProvider } from '@base-ui/react/csp-provider';
 import { lazy, memo, Suspense, useEffect } from 'react';
-import { GlobalDialogs } from '../actions/action-dialog.tsx';
-import { closeStaleDialog } from '../actions/requests.ts';
+import { GlobalDialogs } from '../dialogs/action-dialog.tsx';
+import { closeStaleDialog } from '../dialogs/requests.ts';
 import { fleetStore } from '../live/fleet.ts';
 import { type Route } from '../route/route.ts';
 import { replaceRoute, useRoute } from '../route/router.ts';
@@ -15,7 +15,7 @@ import { timeZone } from '../state/preferences.ts';
 import { useStore } from '../state/store.ts';
 import { TerminalDock } from '../terminal/terminal-dock.tsx';
 import { OpenedRunbook } from '../ui/runbook-link.tsx';
-import { useTransitionValue } from '../ui/use-soon.ts';
+import { useTransitionValue } from '../ui/use-transition-value.ts';
 import { ConnectionNotice } from './connection-notice.tsx';
 import { ErrorBoundary } from './error-boundary.tsx';
 import { ShortcutHelp } from './key-help.tsx';

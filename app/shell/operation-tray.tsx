@@ -2,9 +2,13 @@
 import { X } from 'lucide-react';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView, Operation } from '../../electron/contract/model.ts';
-import { dismissBackgroundFailure, type BackgroundFailure, backgroundFailures } from '../actions/late-failures.ts';
-import { ProgressBar, StepStateIcon, watchedOperations } from '../actions/operation-progress.tsx';
-import { openDialog } from '../actions/requests.ts';
+import {
+  dismissBackgroundFailure,
+  type BackgroundFailure,
+  backgroundFailures,
+} from '../dialogs/background-failures.ts';
+import { ProgressBar, StepStateIcon, watchedOperations } from '../dialogs/operation-progress.tsx';
+import { openDialog } from '../dialogs/requests.ts';
 import { fleetStore } from '../live/fleet.ts';
 import { isRunning, useOperations } from '../live/operations.ts';
 import { useNow } from '../state/clock.ts';

@@ -8,7 +8,7 @@ import { useState } from 'react';
 import { createPortal } from 'react-dom';
 import { plural } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Prompt } from '../../electron/contract/login.ts';
-import { ChangeDialog } from '../actions/change-dialog.tsx';
+import { ChangeDialog } from '../dialogs/change-dialog.tsx';
 import { isRunning, useOperations } from '../live/operations.ts';
 import { pendingPrompts } from '../live/prompts.ts';
 import { calls } from '../state/calls.ts';

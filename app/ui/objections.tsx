@@ -1,7 +1,7 @@
 import type { Remedy } from '../../electron/contract/remedies.ts';
 import { remedyHints } from './hints.tsx';
 import { RunbookLinks } from './runbook-link.tsx';
-import { MessageList } from './sentences.tsx';
+import { MessageList } from './message-list.tsx';
 
 /** Refusals, then warnings. They share one list of remedies, whose hints go below the refusals if there are any. */
 export function RefusalsAndWarnings(props: {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type Barrier, decodeBarrier, encodeBarrier, generationKeyOf } from '../shared/contract/cluster/barrier.ts';
-import { kindOfValue } from '../shared/contract/cluster/held-slots.ts';
+import { kindOfValue } from '../shared/contract/cluster/stored-slots.ts';
 import { TxnRequest } from '../shared/contract/etcd/rpc.ts';
 import { barrierInSnapshot } from '../shared/formats/snapshot-format.ts';
 import { encodeCommand } from './command.ts';

@@ -15,7 +15,7 @@ import { checkOperation, checkRange } from './check.ts';
 import { decodeCommand } from './command.ts';
 import type { EtcdError } from './errors.ts';
 import { executeOperation, type OperationResult } from './execute.ts';
-import type { StoreMemoryUsage } from './held.ts';
+import type { StoreMemoryUsage } from './memory-usage.ts';
 import type { KeyHistory } from './key-change.ts';
 import { hashKeys } from './key-hash.ts';
 import type { Leases } from './leases.ts';

@@ -9,7 +9,7 @@
  * revision at which they read.
  */
 import { hashAfterChange } from './change-hash.ts';
-import { type StoreMemoryUsage, memoryUsageOf } from './held.ts';
+import { type StoreMemoryUsage, memoryUsageOf } from './memory-usage.ts';
 import { Leases } from './leases.ts';
 import { type KeyText, keyText, type MapEntry, OrderedMap } from './ordered-map.ts';
 import { RevisionIndex } from './revision-index.ts';

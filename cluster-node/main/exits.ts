@@ -3,8 +3,8 @@ import { AdminSocketError } from '../server/api/admin.ts';
 import type { InvariantError } from '../shared/basics/invariant.ts';
 import { type NodeExitCode, nodeExitCodes } from '../shared/contract/common/exit-codes.ts';
 import { ListenError } from '../server/net/listen.ts';
-import type { ConfigError } from '../server/birth/load-config.ts';
-import { KeyUnreadableError } from '../server/birth/node-certificates.ts';
+import type { ConfigError } from '../server/startup/load-config.ts';
+import { KeyUnreadableError } from '../server/startup/node-certificates.ts';
 import { noteDiskFailure } from '../storage/disk-failures.ts';
 import { InjectedDiskError } from '../storage/disk-gate.ts';
 import {

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { PaxosCore } from '../paxos/core.ts';
 import { exampleMember } from '../programs/simulator/example-member.ts';
-import { CORE_LIMITS } from '../server/birth/create-core.ts';
+import { CORE_LIMITS } from '../server/startup/create-core.ts';
 import type { CoreLoop, CoreParts } from '../server/loop/core-loop.ts';
 import { Ticker } from '../server/loop/ticker.ts';
 import { firstConfiguration } from '../shared/contract/cluster/configuration.ts';

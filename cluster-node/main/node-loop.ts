@@ -8,7 +8,7 @@ import type { Ticker } from '../server/loop/ticker.ts';
 import { fetchState } from '../server/state/fetch-state.ts';
 import type { ReplicaCheck } from '../server/state/replica-check.ts';
 import { SnapshotOffers } from '../server/state/snapshot-offers.ts';
-import type { StateManager } from '../server/state/state-keeper.ts';
+import type { StateManager } from '../server/state/state-manager.ts';
 import type { NodeParts } from './node-parts.ts';
 
 const UNREADABLE = { ms: 10_000, overText: 'no further log reads have failed' };

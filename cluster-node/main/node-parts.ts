@@ -5,9 +5,9 @@ import type { AdminServer } from '../server/api/admin.ts';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import type { HelloFrame } from '../server/peer/codec.ts';
 import type { FlightRecorder } from '../monitoring/recorder/recorder.ts';
-import type { DutiesMonitor } from '../server/birth/duties-watch.ts';
-import type { LoadedConfig } from '../server/birth/load-config.ts';
-import type { RecoveredNode } from '../server/birth/recover.ts';
+import type { DutiesMonitor } from '../server/startup/duties-monitor.ts';
+import type { LoadedConfig } from '../server/startup/load-config.ts';
+import type { RecoveredNode } from '../server/startup/recover.ts';
 import type { RevisionAges } from '../server/clients/revision-ages.ts';
 import type { Alarms } from '../server/events/alarms.ts';
 import type { PeriodicWork } from '../server/process/periodic-work.ts';
@@ -25,7 +25,7 @@ import type { StateAudit } from '../server/state/state-audit.ts';
 import type { NodeMeters } from '../server/telemetry/sample.ts';
 import type { EntryDamagedError } from '../storage/errors.ts';
 import type { Storage } from '../storage/storage.ts';
-import type { HostMonitor } from '../monitoring/hardware/host-watch.ts';
+import type { HostMonitor } from '../monitoring/hardware/host-monitor.ts';
 
 export interface NodeParts {
   readonly loaded: LoadedConfig;

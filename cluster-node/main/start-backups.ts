@@ -7,7 +7,7 @@ import type { CoreLoop } from '../server/loop/core-loop.ts';
 import type { PeerLinks } from '../server/loop/peer-links.ts';
 import type { LinkFilter } from '../server/peer/link-filter.ts';
 import { NodeBackups } from '../services/backups/node-backups.ts';
-import type { LogSource } from '../services/backups/node-shipping.ts';
+import type { LogSource } from '../services/backups/node-archiving.ts';
 import { generationIdOf } from '../shared/contract/cluster/generation.ts';
 import { isNoSpace } from '../storage/errors.ts';
 import type { NodeParts } from './node-parts.ts';

@@ -2,8 +2,8 @@
 import { revisionStampOf } from '../server/api/inspection/stamps.ts';
 import type { NodePort } from '../server/api/port.ts';
 import type { NodeParts } from './node-parts.ts';
-import { GrowthMonitor } from '../monitoring/growth/growth-watch.ts';
-import { DeletionMonitor } from '../monitoring/recorder/deletion-watch.ts';
+import { GrowthMonitor } from '../monitoring/growth/growth-monitor.ts';
+import { DeletionMonitor } from '../monitoring/recorder/deletion-monitor.ts';
 import { RecorderSampler, type SamplerParts } from '../monitoring/recorder/sampler.ts';
 
 interface Running {

@@ -8,7 +8,7 @@ import type { PeerLinks } from '../server/loop/peer-links.ts';
 import { nodeLayout } from '../shared/contract/host/host-layout.ts';
 import { writeFileDurably } from '../storage/files.ts';
 import type { NodeParts } from './node-parts.ts';
-import { readTextOrNull } from './start-turns.ts';
+import { readTextOrNull } from './start-maintenance-lock.ts';
 
 interface Running {
   readonly sharing: FairSharing;

@@ -1,10 +1,10 @@
 /** The files without which a node cannot start: finds those that were lost while it runs, and writes the small ones again. */
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { writeFirstStart } from './birth.ts';
+import { writeFirstStart } from './first-start.ts';
 import { DataMismatchError } from './errors.ts';
 import type { FileLock } from './file-lock.ts';
-import { FileMonitor, type LostFile, statOf, type WatchedFile } from './file-watch.ts';
+import { FileMonitor, type LostFile, statOf, type WatchedFile } from './file-monitor.ts';
 import { makeFolder, syncFolder, writeFileDurably } from './files.ts';
 import { lockDataFolder } from './lock.ts';
 import { LOG_FOLDER, SYNC_MARK_FILE, segmentFile } from './log/commands.ts';

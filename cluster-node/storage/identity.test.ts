@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { failOnce, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
-import { readFirstStart } from './birth.ts';
+import { readFirstStart } from './first-start.ts';
 import { noteDiskFailure } from './disk-failures.ts';
 import { DataDamagedError } from './errors.ts';
 import { takeFileLock } from './file-lock.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { record } from '../../test/fixtures/power-cut/recording.ts';
 import { temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
-import { checkFirstStart, readFirstStart } from './birth.ts';
+import { checkFirstStart, readFirstStart } from './first-start.ts';
 import { createZeroed } from './files.ts';
 import { segmentFile } from './log/commands.ts';
 import { damageAlarms } from './log/damage.ts';

@@ -18,7 +18,7 @@ import {
 } from '../contract/settings.ts';
 import { clientCasIn } from '../engine/state/certificates/client-trust.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { commandLine } from './again.ts';
+import { commandLine } from './rerun-command.ts';
 import type { OptionValues } from './command.ts';
 import { printNote, refuseEarlierEngine, UsageError } from './context.ts';
 import { findHost, parseName } from './find.ts';

@@ -7,7 +7,7 @@ import { hasRestarts } from '../contract/plan.ts';
 import type { PlannedStepsRequest } from '../contract/planned-steps.ts';
 import type { ChangePreview } from '../contract/preview.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { rerunCommand, type OptionOverrides } from './again.ts';
+import { rerunCommand, type OptionOverrides } from './rerun-command.ts';
 import {
   CommandFailure,
   Declined,

@@ -7,7 +7,7 @@ import { joinOrOpen } from '../serve/join-or-open.ts';
 import { relayToEngine } from '../serve/relay.ts';
 import { type AdmitBrowser, browserAdmitter, type ConsoleServer, serveConsole } from '../serve/serve.ts';
 import { openEngineSocket } from '../serve/socket-server.ts';
-import { commandLine } from './again.ts';
+import { commandLine } from './rerun-command.ts';
 import { type GlobalOptions, printNote, printNewFolderNotice, printResult, UsageError } from './context.ts';
 import { openElectronWindow } from './electron-window.ts';
 import { distDir, openEngine, shareUntilClosed } from './engine.ts';

@@ -10,7 +10,7 @@ import { type Failure, failureSchema, type HostView } from '../contract/model.ts
 import { remedySchema } from '../contract/remedies.ts';
 import { type FailureFacts, failureOf } from '../engine/state/failures/failure.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { rerunCommand, withActualCommandName, type OptionOverrides } from './again.ts';
+import { rerunCommand, withActualCommandName, type OptionOverrides } from './rerun-command.ts';
 import type { EngineHandle } from './engine.ts';
 import { withHints } from './hints.ts';
 import { type OutputLines, labelledLines } from './lines.ts';

@@ -1,6 +1,6 @@
 import type { Operation, OperationStep } from '../contract/model.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
-import { rerunCommand, commandLine } from './again.ts';
+import { rerunCommand, commandLine } from './rerun-command.ts';
 import { CommandFailure, type GlobalOptions, Interrupted, printNote, printResult, engineStopOf } from './context.ts';
 import { hintsFor } from './hints.ts';
 import { splitLines } from './lines.ts';

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { clientName, clientSelectorsOf } from '../../cluster-node/shared/contract/clients/client-calls.ts';
 import { clientSelectorSchema } from '../../cluster-node/shared/contract/clients/client-limits.ts';
 import { type Remedy, remedySchema } from '../contract/remedies.ts';
-import { rerunCommand, withActualCommandName } from './again.ts';
+import { rerunCommand, withActualCommandName } from './rerun-command.ts';
 import { normalizeCommand } from './grammar/spellings.ts';
 import { hintsFor, withHints } from './hints.ts';
 import { renderLines } from './lines.ts';

@@ -5,7 +5,7 @@ import type { Failure } from '../contract/model.ts';
 import type { Remedy } from '../contract/remedies.ts';
 import type { ReseedCommand } from '../contract/reseed-command.ts';
 import { settingTexts } from '../contract/settings.ts';
-import { rerunCommand, argumentWithOptions, commandLine, type OptionOverrides, optionWords } from './again.ts';
+import { rerunCommand, argumentWithOptions, commandLine, type OptionOverrides, optionWords } from './rerun-command.ts';
 
 /** A short lead, then either the words of a command, or options that are added to the typed command. */
 type Hint = readonly [lead: string, command: string[] | OptionOverrides];

@@ -1,7 +1,7 @@
 /** The `synod` command. It uses the same engine and contract as the console. */
 import { CommanderError } from 'commander';
 import { installValidationMessages } from '../../cluster-node/shared/contract/common/validation-messages.ts';
-import { withActualCommandName } from './again.ts';
+import { withActualCommandName } from './rerun-command.ts';
 import {
   CommandFailure,
   Declined,

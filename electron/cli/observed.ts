@@ -1,7 +1,7 @@
 /** The fleet with current observations. An engine that has just started must first connect to the hosts. */
-import { ProgressTimeout } from '../../cluster-node/shared/basics/patience.ts';
+import { ProgressTimeout } from '../../cluster-node/shared/basics/progress-timeout.ts';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import { fromJsonDiffs } from '../contract/changes.ts';
+import { fromJsonDiffs } from '../contract/json-diff.ts';
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import type { ClusterView, FaultView, HostView, NodeView } from '../contract/model.ts';
 import { printNote } from './context.ts';

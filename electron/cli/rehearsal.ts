@@ -8,7 +8,7 @@ import { isLocalPath } from '../shared/local-paths.ts';
 import { resolveBackupLocation, readBackupSecrets, type sourceOptions } from './backup-source.ts';
 import type { CommandArgs } from './command.ts';
 import { printResult } from './context.ts';
-import { followReplay } from './moment.ts';
+import { followReplay } from './restore-point.ts';
 import { observedCluster, observedFleet } from './observed.ts';
 import type { ReadOnlyClient } from './reading-client.ts';
 

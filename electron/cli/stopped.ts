@@ -1,6 +1,6 @@
 /** If writes have stopped, the commands of the engine's way out. */
 import type { ClusterView } from '../contract/model.ts';
-import { commandLine } from './again.ts';
+import { commandLine } from './rerun-command.ts';
 import { hintsFor } from './hints.ts';
 
 type Stopped = Pick<ClusterView, 'name' | 'health' | 'wayOut' | 'hasLostMajority'>;

@@ -2,7 +2,7 @@
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
 import { baseCall } from './call.ts';
-import { jsonDiffSchema } from './changes.ts';
+import { jsonDiffSchema } from './json-diff.ts';
 import { clusterViewSchema, hostViewSchema, operationSchema } from './model.ts';
 
 export const fleetSnapshotSchema = z.object({

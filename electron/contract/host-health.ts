@@ -8,7 +8,7 @@ import { diskSampleSchema } from '../../cluster-node/shared/contract/calls/sampl
 import { hostReportSchema } from '../../cluster-node/shared/contract/host/host-report.ts';
 import { formatBytes, formatPercent } from '../../cluster-node/shared/contract/common/wording.ts';
 import { baseCall } from './call.ts';
-import { jsonDiffSchema } from './changes.ts';
+import { jsonDiffSchema } from './json-diff.ts';
 import { healthSchema } from './diagnoses.ts';
 import { hostIdSchema, nodeIdSchema } from './model.ts';
 import type { Columns } from './tables.ts';

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { incidentKinds } from '../../cluster-node/shared/contract/common/conditions.ts';
 import { auditEntrySchema } from './audit.ts';
 import { awaitedClusterSchema, baseCall } from './call.ts';
-import { jsonDiffSchema } from './changes.ts';
+import { jsonDiffSchema } from './json-diff.ts';
 import { membershipPeriodSchema, type MemberTenure } from './history.ts';
 import { journalEntrySchema } from './journal.ts';
 import { clusterIdSchema, hostIdSchema, nameSchema } from './model.ts';

@@ -5,7 +5,7 @@ import {
   storedSlotSchema,
   storedSlotValueSchema,
   slotWindowSchema,
-} from '../../cluster-node/shared/contract/cluster/held-slots.ts';
+} from '../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import { baseCall } from './call.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from './model.ts';
 

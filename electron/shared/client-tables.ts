@@ -10,7 +10,7 @@ import {
   totalOf,
   type ApiUsage,
 } from '../../cluster-node/shared/contract/clients/client-calls.ts';
-import { topResourceUsers } from '../../cluster-node/shared/contract/clients/holdings.ts';
+import { topResourceUsers } from '../../cluster-node/shared/contract/clients/resource-use.ts';
 import {
   type NotableRequest,
   type PrefixSizes,

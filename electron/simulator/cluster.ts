@@ -5,7 +5,7 @@ import { exampleMember } from '../../cluster-node/programs/simulator/example-mem
 import { SimulatedNode } from '../../cluster-node/programs/simulator/node.ts';
 import { SimulatedWorld } from '../../cluster-node/programs/simulator/world.ts';
 import type { Labels } from '../contract/labels.ts';
-import type { DrilledCluster } from '../engine/drills/file/moves.ts';
+import type { DrilledCluster } from '../engine/drills/file/actions.ts';
 import type { ClusterModel } from '../engine/drills/library/simulator.ts';
 
 /** Clients, faults and conditions are checked at this interval. */

@@ -12,8 +12,8 @@ import {
   type DrillActionOf,
   NO_WRITES_MS,
   STEP_RETRY_MS,
-} from '../engine/drills/file/moves.ts';
-import { equivalentFaultFor } from '../engine/drills/file/own-fault.ts';
+} from '../engine/drills/file/actions.ts';
+import { equivalentFaultFor } from '../engine/drills/file/custom-fault.ts';
 import { Ended } from '../engine/drills/file/verdict.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import { SimulatedFaults, canSimulate } from './held-faults.ts';

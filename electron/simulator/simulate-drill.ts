@@ -3,7 +3,7 @@ import { formatDuration } from '../../cluster-node/shared/contract/common/wordin
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import type { DrillPrediction } from '../contract/drills.ts';
 import { type Drill, parseDrill } from '../engine/drills/file/drill-file.ts';
-import { DrillActionGenerator, RECOVERY_TIMEOUT_MS, STEP_RETRY_MS } from '../engine/drills/file/moves.ts';
+import { DrillActionGenerator, RECOVERY_TIMEOUT_MS, STEP_RETRY_MS } from '../engine/drills/file/actions.ts';
 import { Ended, drillVerdictOf } from '../engine/drills/file/verdict.ts';
 import type { ClusterModel, SimulatorRequest } from '../engine/drills/library/simulator.ts';
 import { SimulatedCluster } from './cluster.ts';

@@ -10,7 +10,7 @@ import {
   thinkMs,
 } from '../engine/drills/probe/load.ts';
 import { ProbeLog } from '../engine/drills/probe/probe-log.ts';
-import { type WriterCursor, WriterRotation } from '../engine/drills/probe/writer-turns.ts';
+import { type WriterCursor, WriterRotation } from '../engine/drills/probe/writer-rotation.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import type { SimulatedFaults } from './held-faults.ts';
 

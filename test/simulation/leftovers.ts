@@ -3,7 +3,7 @@
  * linearizable, so no other check sees it, but a write that had failed would overwrite acknowledged writes.
  */
 import type { Ballot, Slot } from '../../cluster-node/shared/contract/cluster/ballot.ts';
-import { kindOfValue } from '../../cluster-node/shared/contract/cluster/held-slots.ts';
+import { kindOfValue } from '../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import type { PaxosEntry } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import { areEqual } from './votes.ts';

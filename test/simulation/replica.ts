@@ -11,7 +11,7 @@ import {
 } from '../../cluster-node/shared/contract/cluster/configuration.ts';
 import type { PaxosEntry, RequestId } from '../../cluster-node/shared/contract/cluster/peer.ts';
 import type { CoreInput, RecoveredState } from '../../cluster-node/paxos/interface.ts';
-import { isAheadOfLog } from '../../cluster-node/server/birth/ahead-of-log.ts';
+import { isAheadOfLog } from '../../cluster-node/server/startup/ahead-of-log.ts';
 import { SnapshotOffers } from '../../cluster-node/server/state/snapshot-offers.ts';
 import { Violation } from '../../cluster-node/programs/simulator/violation.ts';
 import { RegisterMachine } from './register-machine.ts';

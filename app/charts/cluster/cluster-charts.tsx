@@ -3,7 +3,7 @@ import { memo, useMemo } from 'react';
 import type { MembershipPeriod } from '../../../electron/contract/history.ts';
 import { seriesOfCharts } from '../chart-line.ts';
 import { ChartPanel } from '../chart-panel.tsx';
-import { leaderSeriesKeys } from '../reigns.ts';
+import { leaderSeriesKeys } from '../leader-terms.ts';
 import { ChartGrid } from '../time-chart.tsx';
 import type { ChartSpec } from '../use-chart.ts';
 import { useMembersOfPeriod } from '../use-members.ts';

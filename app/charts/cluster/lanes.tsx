@@ -6,7 +6,7 @@ import type { ValuePeriod } from '../../live/rows.ts';
 import { nodeColour } from '../../ui/node-colour.ts';
 import { ChartSubjectContext, IncidentOverlayContext, useShownRecording } from '../chart-context.ts';
 import { useEventSpans } from '../event-lane.tsx';
-import { type LeaderTerm, leaderTermsIn, availabilityPeriodsIn } from '../reigns.ts';
+import { type LeaderTerm, leaderTermsIn, availabilityPeriodsIn } from '../leader-terms.ts';
 import { StateRibbon } from '../ribbon.tsx';
 import { positionOnAxis } from '../time-axis.ts';
 

@@ -1,7 +1,7 @@
 /** The incidents that the engine keeps. They are counted in the sidebar and, if switched on, shown as notifications. */
 
 import { formatDuration, roundDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import { fromJsonDiffs } from '../../../electron/contract/changes.ts';
+import { fromJsonDiffs } from '../../../electron/contract/json-diff.ts';
 import {
   durationQualifier,
   hasCause,

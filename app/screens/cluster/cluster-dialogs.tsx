@@ -1,8 +1,8 @@
 /** The dialogs that change a cluster. They open over any of its tabs, so that a remedy need not leave the screen. */
 import type { ClusterView } from '../../../electron/contract/model.ts';
-import { ClusterFileDialog } from '../../actions/cluster-file/cluster-file-dialog.tsx';
-import { MembersDialog } from '../../actions/members/members-dialog.tsx';
-import { type ClusterDialogProps, useDialog } from '../../actions/requests.ts';
+import { ClusterFileDialog } from '../../dialogs/cluster-file/cluster-file-dialog.tsx';
+import { MembersDialog } from '../../dialogs/members/members-dialog.tsx';
+import { type ClusterDialogProps, useDialog } from '../../dialogs/requests.ts';
 import { ExportKeysDialog } from './access/export-keys-dialog.tsx';
 import { RotateDialog } from './access/rotate-dialog.tsx';
 import { BackupDialog } from './backups/backup-dialog.tsx';

@@ -2,9 +2,9 @@
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import type { CaRequest } from '../../../electron/contract/cas.ts';
-import { CertificateFilesField } from '../../actions/cas/certificate-files-field.tsx';
-import { ChangeDialog } from '../../actions/change-dialog.tsx';
-import { nameProblem } from '../../actions/field-problems.ts';
+import { CertificateFilesField } from '../../dialogs/cas/certificate-files-field.tsx';
+import { ChangeDialog } from '../../dialogs/change-dialog.tsx';
+import { nameProblem } from '../../dialogs/field-problems.ts';
 import { calls, refreshQueries } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';

@@ -4,7 +4,7 @@ import { useCallback, useState } from 'react';
 import { formatDuration, formatList, plural } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { CheckItem, LinkCheckResult } from '../../../electron/contract/checks.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
-import { CheckList, verdictStyles } from '../../actions/hosts/check-list.tsx';
+import { CheckList, verdictStyles } from '../../dialogs/hosts/check-list.tsx';
 import { useHosts } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';

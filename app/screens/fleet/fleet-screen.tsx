@@ -1,12 +1,12 @@
 /** The start screen: all clusters and hosts, or ways to get started. */
 import { EllipsisVertical } from 'lucide-react';
 import { useState } from 'react';
-import { AdoptDialog } from '../../actions/adopt/adopt-dialog.tsx';
-import { ChangeDialog } from '../../actions/change-dialog.tsx';
-import { ClusterFileDialog } from '../../actions/cluster-file/cluster-file-dialog.tsx';
-import { RebootDialog } from '../../actions/hosts/reboot-dialog.tsx';
-import { OperationProgress } from '../../actions/operation-progress.tsx';
-import { openDialog, useDialog } from '../../actions/requests.ts';
+import { AdoptDialog } from '../../dialogs/adopt/adopt-dialog.tsx';
+import { ChangeDialog } from '../../dialogs/change-dialog.tsx';
+import { ClusterFileDialog } from '../../dialogs/cluster-file/cluster-file-dialog.tsx';
+import { RebootDialog } from '../../dialogs/hosts/reboot-dialog.tsx';
+import { OperationProgress } from '../../dialogs/operation-progress.tsx';
+import { openDialog, useDialog } from '../../dialogs/requests.ts';
 import { fleetStore, useHosts } from '../../live/fleet.ts';
 import { isRunning } from '../../live/operations.ts';
 import { navDestinations, type FleetDialog } from '../../route/destinations.ts';

@@ -1,6 +1,6 @@
 import { useState } from 'react';
 import { decodeText } from '../../../electron/contract/text-file.ts';
-import { ChangeDialog } from '../../actions/change-dialog.tsx';
+import { ChangeDialog } from '../../dialogs/change-dialog.tsx';
 import { calls } from '../../state/calls.ts';
 import { TextField } from '../../ui/field.tsx';
 import { useForm } from '../../ui/use-form.ts';

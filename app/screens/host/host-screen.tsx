@@ -3,7 +3,7 @@ import { SquareTerminal } from 'lucide-react';
 import { useEffect, useMemo, useState } from 'react';
 import type { HostHealthSummary } from '../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
-import { HostLoginPrompt } from '../../actions/hosts/host-answer.tsx';
+import { HostLoginPrompt } from '../../dialogs/hosts/host-answer.tsx';
 import { JournalView } from '../../journal/journal-view.tsx';
 import { useHosts } from '../../live/fleet.ts';
 import { useHostHealth, useHostHealths } from '../../live/host-health.ts';

@@ -3,7 +3,7 @@ import { Download, FolderOpen } from 'lucide-react';
 import { useRef, useState } from 'react';
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterPeriod } from '../../../electron/contract/incidents.ts';
-import { ChangeDialog } from '../../actions/change-dialog.tsx';
+import { ChangeDialog } from '../../dialogs/change-dialog.tsx';
 import { navigateToBundle } from '../../live/bundle.ts';
 import { calls } from '../../state/calls.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';

@@ -8,7 +8,7 @@ import { useRoute } from '../../route/router.ts';
 import { timeZone } from '../../state/preferences.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
-import { Collapsible } from '../../ui/fold.tsx';
+import { Collapsible } from '../../ui/collapsible.tsx';
 import { saveFile } from '../../ui/save-file.ts';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { formatDateTime } from '../../words/format.ts';

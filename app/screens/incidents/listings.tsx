@@ -5,7 +5,7 @@ import { type SubmitEvent, useEffect, useMemo, useRef, useState } from 'react';
 import { describeAuthor } from '../../../electron/contract/authors.ts';
 import type { PeriodActivity, PeriodJournal } from '../../../electron/contract/incidents.ts';
 import type { Period } from '../../../electron/contract/period.ts';
-import { AuditTable } from '../../actions/audit/audit-table.tsx';
+import { AuditTable } from '../../dialogs/audit/audit-table.tsx';
 import { hoveredTime } from '../../charts/chart-context.ts';
 import { goToQuery } from '../../route/router.ts';
 import { calls } from '../../state/calls.ts';

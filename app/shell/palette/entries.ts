@@ -3,7 +3,7 @@ import type { AvailableAction } from '../../../electron/contract/actions.ts';
 import type { FleetSnapshot } from '../../../electron/contract/fleet.ts';
 import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
 import { type Runbook, runbookSchema, runbookTitles } from '../../../cluster-node/shared/contract/common/runbooks.ts';
-import { goToDestination, openActionDialog } from '../../actions/requests.ts';
+import { goToDestination, openActionDialog } from '../../dialogs/requests.ts';
 import { type NavDestination, navDestinations, opensDialog } from '../../route/destinations.ts';
 import {
   pageName,

@@ -3,7 +3,7 @@ import { hostComponents } from '../../shared/contract/host/host-report.ts';
 import { smartMeaningOf } from '../../shared/judgement/drive-meaning.ts';
 import { lifeUsedPercent } from '../../shared/judgement/drive-wear.ts';
 import type { PrometheusExposition } from '../metrics/exposition.ts';
-import type { HostMonitor } from './host-watch.ts';
+import type { HostMonitor } from './host-monitor.ts';
 
 type Row = readonly [labels: Readonly<Record<string, string>>, value: number | null];
 

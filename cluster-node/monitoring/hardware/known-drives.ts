@@ -13,7 +13,7 @@ import {
 import type { DriveReading } from '../../shared/contract/host/host-report.ts';
 import { isDetachable, isRaidVolume } from '../../shared/formats/smartctl.ts';
 import { driveBaselineOf, driveIdentityOf, judgeDrive, driveName } from '../../shared/judgement/drive-verdict.ts';
-import type { HostProblem } from '../../shared/judgement/host-troubles.ts';
+import type { HostProblem } from '../../shared/judgement/host-problems.ts';
 
 const knownDriveSchema = z.object({
   /** Its last answer. */

@@ -4,7 +4,7 @@
  */
 import { getHeapStatistics } from 'node:v8';
 import { realpath, statfs } from 'node:fs/promises';
-import type { DiskSpace } from '../../shared/judgement/host-troubles.ts';
+import type { DiskSpace } from '../../shared/judgement/host-problems.ts';
 import { waitsForCpu } from '../../shared/judgement/stalls.ts';
 import { memoryWaitTotalMs } from '../metrics/cgroup-pressure.ts';
 import { countersOfMount, devicesOfMount, mountAt } from '../metrics/mount-devices.ts';

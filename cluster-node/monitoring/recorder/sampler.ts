@@ -5,7 +5,7 @@ import type { Measurement } from '../../shared/contract/calls/recording.ts';
 import { probeMetricValue, type ServingReport, servingMetrics } from '../../shared/contract/clients/serving.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
 import { LONG_PAUSE_MS, LONG_SYNC_MS } from '../../shared/contract/common/conditions.ts';
-import { HostContextRecorder } from './circumstances.ts';
+import { HostContextRecorder } from './host-context.ts';
 import type { NewEvent, FlightRecorder } from './recorder.ts';
 import type { SampleCounters, UnavailableReason } from './tally.ts';
 

@@ -1,6 +1,6 @@
 /** Tells a busy process from a stalled one by its state and its CPU time (proc(5), `stat`). */
 import { setTimeout as pause } from 'node:timers/promises';
-import { ProgressTimeout } from '../../shared/basics/patience.ts';
+import { ProgressTimeout } from '../../shared/basics/progress-timeout.ts';
 import { readProc } from '../../monitoring/metrics/read-proc.ts';
 import { parseProcessStat } from '../supervisor/process-identity.ts';
 

@@ -15,7 +15,7 @@ import { scanSegment } from '../../storage/log/segment-scan.ts';
 import { productionLogSizes } from '../../storage/sizes.ts';
 import { superblockCopies } from '../../shared/formats/superblock-format.ts';
 import { decodeSuperblock, type Superblock } from '../../storage/superblock.ts';
-import { type AuxiliaryFilesReport, inspectAuxiliaryFiles, auxiliaryFileProblems } from './beside-the-log.ts';
+import { type AuxiliaryFilesReport, inspectAuxiliaryFiles, auxiliaryFileProblems } from './auxiliary-files.ts';
 
 export interface SegmentReport {
   readonly file: string;

@@ -11,7 +11,7 @@ import {
   type NodeMaintenanceLock,
   releaseMaintenanceLocks,
   acquireMaintenanceLocks,
-} from '../../shared/contract/services/host-turn.ts';
+} from '../../shared/contract/services/host-locks.ts';
 import {
   DEFAULT_MAINTENANCE_MS,
   LOCK_CALL_TIMEOUT_MS,

@@ -3,7 +3,7 @@ import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
 import { PaxosCore } from '../../paxos/core.ts';
 import type { CoreEffect } from '../../paxos/interface.ts';
-import { CORE_LIMITS } from '../../server/birth/create-core.ts';
+import { CORE_LIMITS } from '../../server/startup/create-core.ts';
 import { encodeWrite } from './decided-log.ts';
 import { MemoryDisk } from './memory-disk.ts';
 import { APPLY_MS, SimulatedRuntime } from './runtime.ts';

@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import type { z } from 'zod';
 import { LineSplitter } from '../../server/api/line-splitter.ts';
-import { ProgressTimeout } from '../../shared/basics/patience.ts';
+import { ProgressTimeout } from '../../shared/basics/progress-timeout.ts';
 import { adminReplySchema, type CallError } from '../../shared/contract/calls/admin.ts';
 
 const MAX_REPLY_BYTES = 1 << 20;

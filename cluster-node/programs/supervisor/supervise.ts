@@ -15,7 +15,7 @@ import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { takeFileLock } from '../../storage/file-lock.ts';
 import { assertSocketPath, serveControlSocket } from './control.ts';
 import { programId } from './launch.ts';
-import { NodeProcessManager } from './node-keeper.ts';
+import { NodeProcessManager } from './node-process.ts';
 import { appendSupervisorLine, defaultLogBounds, rotateLog } from './node-log.ts';
 import { endAbandonedPause } from './pause-note.ts';
 import { identifyProcess } from './process-identity.ts';

@@ -1,18 +1,22 @@
 /** Handlers for the calls on the admin socket. Their parameters have been parsed already. */
-import type { HostMonitor } from '../../monitoring/hardware/host-watch.ts';
+import type { HostMonitor } from '../../monitoring/hardware/host-monitor.ts';
 import { prefixSizes } from '../../monitoring/metrics/clients/prefix-sizes.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
 import type { BriefNodeSample } from '../../shared/contract/calls/sample.ts';
-import { type AcceptorFrontiers, type StoredSlotValue, kindOfValue } from '../../shared/contract/cluster/held-slots.ts';
+import {
+  type AcceptorFrontiers,
+  type StoredSlotValue,
+  kindOfValue,
+} from '../../shared/contract/cluster/stored-slots.ts';
 import { faultName, type NodeFault } from '../../shared/contract/faults/fault.ts';
 import type { AlertTest } from '../../shared/contract/services/alerts.ts';
 import type { LockResult, LockRequest } from '../../shared/contract/services/maintenance.ts';
-import type { StoredSlotReader } from '../../storage/held-reader.ts';
+import type { StoredSlotReader } from '../../storage/stored-slot-reader.ts';
 import type { Storage } from '../../storage/storage.ts';
 import { AdminCallError, type AdminHandlers } from '../api/admin.ts';
 import type { NodePort } from '../api/port.ts';
-import type { LoadedConfig } from '../birth/load-config.ts';
-import type { ServingMonitor } from '../clients/serving-watch.ts';
+import type { LoadedConfig } from '../startup/load-config.ts';
+import type { ServingMonitor } from '../clients/serving-monitor.ts';
 import type { EventLog } from '../events/event-log.ts';
 import type { Handover } from '../members/handover.ts';
 import type { LeaderPlacement } from '../members/leader-placement.ts';

@@ -17,7 +17,7 @@ import {
   type DisplayBytes,
   type DisplayOperation,
   type DisplayValue,
-} from '../../shared/contract/cluster/held-slots.ts';
+} from '../../shared/contract/cluster/stored-slots.ts';
 import type { AdminChange } from '../../kv/admin/admin-change.ts';
 import { decodeCommand, type KvOperation } from '../../kv/command.ts';
 

@@ -1,10 +1,10 @@
 /** Accounts for what each connected client holds, and gives it its share of connections, memory and processing time. */
 import { applicationOf, type Client, clientKey, isConsoleClient } from '../../shared/contract/clients/client-calls.ts';
-import type { ClientResourceUse, ClientResource } from '../../shared/contract/clients/holdings.ts';
+import type { ClientResourceUse, ClientResource } from '../../shared/contract/clients/resource-use.ts';
 import { hasApiServerName } from '../../shared/contract/clients/kubernetes.ts';
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 import { FairBudget } from './fair-budget.ts';
-import { TaskThrottle, TimeSliceQueue } from './turns.ts';
+import { TaskThrottle, TimeSliceQueue } from './time-slices.ts';
 
 /** An application that holds this share of a capacity is reported. One connection can hold half of the memory. */
 const EXCESSIVE_RATIO = 0.4;

@@ -5,7 +5,7 @@ import { remoteAddressOf } from '../net/address.ts';
 import { type BudgetAccount, ByteBudget } from './byte-budget.ts';
 import { commonNameOf, MAX_NAME_LENGTH } from './caller.ts';
 import type { ClientAccount, ClientAccounts } from './client-accounts.ts';
-import { TimeSliceQueue } from './turns.ts';
+import { TimeSliceQueue } from './time-slices.ts';
 
 /** Share of a byte budget that long-lived streams may use; the rest is left to calls. */
 export const STREAM_BUDGET_SHARE = 0.5;

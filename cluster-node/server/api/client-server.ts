@@ -7,7 +7,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import type { TLSSocket } from 'node:tls';
 import { etcdErrors } from '../../kv/errors.ts';
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
-import { sumResourceUse } from '../../shared/contract/clients/holdings.ts';
+import { sumResourceUse } from '../../shared/contract/clients/resource-use.ts';
 import { REPORT_PROTOCOL } from '../../shared/contract/clients/probes.ts';
 import {
   type ClusterSettings,
@@ -21,7 +21,7 @@ import { ClientFilter } from '../net/client-filter.ts';
 import { createTlsServer, type TlsPems } from '../net/current-tls.ts';
 import { HandshakeQueue } from '../net/handshake-queue.ts';
 import { listenOn } from '../net/listen.ts';
-import { PendingConnections } from '../net/newcomers.ts';
+import { PendingConnections } from '../net/pending-connections.ts';
 import { createTlsAdmission } from './admission.ts';
 import { alarmMethods } from './alarm-service.ts';
 import { authMethods } from './auth-service.ts';
@@ -33,7 +33,7 @@ import { ClientConnection, STREAM_BUDGET_SHARE } from './client-connection.ts';
 import { clusterMethods } from './cluster-service.ts';
 import { downgradeMethods } from './downgrade-service.ts';
 import { FairSharing } from './fair-sharing.ts';
-import { BidiCall } from './grpc-conversation.ts';
+import { BidiCall } from './grpc-bidi.ts';
 import { serveGrpc } from './grpc-server.ts';
 import { guardMethods } from './guard.ts';
 import { healthCheckMethod, healthWatchMethod, isInService } from './health-service.ts';
@@ -47,7 +47,7 @@ import { listenLocally } from './local-socket.ts';
 import { lockMethods } from './lock-service.ts';
 import { maintenanceMethods } from './maintenance-service.ts';
 import { memberMethods } from './member-service.ts';
-import { OpenBidiCalls } from './open-conversations.ts';
+import { OpenBidiCalls } from './open-bidi-calls.ts';
 import { HttpEndpoint } from './plain/endpoint.ts';
 import type { NodePort } from './port.ts';
 import { type OnRefusedHandshake, watchHandshakes } from './refused-handshakes.ts';

@@ -8,7 +8,7 @@ import { etcdErrors } from '../../kv/errors.ts';
 import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import { throwEtcdError, tryAnotherNodeError } from './calls.ts';
 import { ClientLimits } from './client-limits.ts';
-import type { BidiMethod } from './grpc-conversation.ts';
+import type { BidiMethod } from './grpc-bidi.ts';
 import { GrpcError } from './grpc-frame.ts';
 import type { GrpcResponse, GrpcCall, UnaryMethod } from './grpc-server.ts';
 import type { GrpcMethods } from './guard.ts';

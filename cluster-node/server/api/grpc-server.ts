@@ -10,7 +10,7 @@ import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.
 import { ByteAccount } from './byte-budget.ts';
 import { type BeginCall, isEssentialMethod } from './call-counting.ts';
 import type { ApiCaller, CallerResolver } from './caller.ts';
-import { BidiCall, type BidiMethod } from './grpc-conversation.ts';
+import { BidiCall, type BidiMethod } from './grpc-bidi.ts';
 import {
   encodeGrpcMessage,
   FrameReader,
@@ -25,8 +25,8 @@ import { type ResponseCallbacks, StreamingCall, type StreamingMethod } from './g
 import { headerBlock } from './http2/header-block.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
 import type { Http2Stream, StreamListener } from './http2/stream.ts';
-import { ChunkedResponse } from './long-answer.ts';
-import type { OpenBidiCalls } from './open-conversations.ts';
+import { ChunkedResponse } from './chunked-response.ts';
+import type { OpenBidiCalls } from './open-bidi-calls.ts';
 import type { ClientAllowance } from './client-connection.ts';
 
 export interface GrpcCall {

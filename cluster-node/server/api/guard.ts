@@ -7,7 +7,7 @@ import { LOCAL_SNAPSHOT_METHOD } from '../../shared/contract/cluster/snapshot-pr
 import { rootOnly } from '../../kv/admin/rights.ts';
 import type { ApiCaller } from './caller.ts';
 import { rethrowAsGrpcError } from './calls.ts';
-import { type BidiHandler, type BidiMethod, budgetExhaustedError, type BidiStream } from './grpc-conversation.ts';
+import { type BidiHandler, type BidiMethod, budgetExhaustedError, type BidiStream } from './grpc-bidi.ts';
 import type { GrpcService, UnaryMethod } from './grpc-server.ts';
 import type { StreamingMethod } from './grpc-stream.ts';
 import type { NodePort } from './port.ts';

@@ -8,9 +8,9 @@ import {
 import { grpcCode } from '../../kv/errors.ts';
 import { HEALTH_WATCH_PATH } from './call-counting.ts';
 import { decodeRequest, throwEtcdError, unaryMethod } from './calls.ts';
-import type { BidiMethod } from './grpc-conversation.ts';
+import type { BidiMethod } from './grpc-bidi.ts';
 import type { UnaryMethod } from './grpc-server.ts';
-import { singleRequestHandler } from './patient-call.ts';
+import { singleRequestHandler } from './blocking-method.ts';
 import type { NodePort } from './port.ts';
 
 const SERVICES = new Set(['', 'etcdserverpb.Health']);

@@ -18,7 +18,7 @@ import {
   unaryMethod,
 } from './calls.ts';
 import { leasedKeys, leaseOwner, noteRevocation } from './conflicts.ts';
-import { type BidiHandler, type BidiMethod, budgetExhaustedError, type BidiStream } from './grpc-conversation.ts';
+import { type BidiHandler, type BidiMethod, budgetExhaustedError, type BidiStream } from './grpc-bidi.ts';
 import { tooManyRequests } from './grpc-frame.ts';
 import type { GrpcCall, UnaryMethod } from './grpc-server.ts';
 import { noteLeaseClient } from './lease-clients.ts';

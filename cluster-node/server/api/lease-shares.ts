@@ -1,6 +1,6 @@
 /** How much of the quota each client's leases take. A leak of leases must not stop the puts of other clients. */
 import { applicationOf, type Client, clientKey } from '../../shared/contract/clients/client-calls.ts';
-import type { ClientResourceUse } from '../../shared/contract/clients/holdings.ts';
+import type { ClientResourceUse } from '../../shared/contract/clients/resource-use.ts';
 import { parseAuthor } from '../../shared/contract/clients/stamp.ts';
 import type { NodePort } from './port.ts';
 

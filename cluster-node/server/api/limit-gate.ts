@@ -7,7 +7,7 @@ import { isEssentialMethod } from './call-counting.ts';
 import type { ApiCaller } from './caller.ts';
 import { rethrowAsGrpcError, tryAnotherNodeError } from './calls.ts';
 import type { ClientLimits } from './client-limits.ts';
-import type { BidiHandler, BidiMethod, BidiStream } from './grpc-conversation.ts';
+import type { BidiHandler, BidiMethod, BidiStream } from './grpc-bidi.ts';
 import { tooManyRequests } from './grpc-frame.ts';
 import type { GrpcResponse, GrpcCall, UnaryMethod } from './grpc-server.ts';
 import type { StreamingMethod } from './grpc-stream.ts';

@@ -11,10 +11,10 @@ import { grpcCode } from '../../kv/errors.ts';
 import type { ApiCaller } from './caller.ts';
 import { throwEtcdError, ResponseHeaders } from './calls.ts';
 import type { FairSharing } from './fair-sharing.ts';
-import type { BidiHandler, BidiMethod, BidiStream } from './grpc-conversation.ts';
+import type { BidiHandler, BidiMethod, BidiStream } from './grpc-bidi.ts';
 import { LockQueue } from './lock-queue.ts';
 import { LockWaits } from './lock-waits.ts';
-import { singleRequestHandler, blockingMethod } from './patient-call.ts';
+import { singleRequestHandler, blockingMethod } from './blocking-method.ts';
 import type { NodePort } from './port.ts';
 
 const LEADER_MISSING = { code: grpcCode.unknown, message: '"leader" field must be provided' };

@@ -19,7 +19,7 @@ import { throwEtcdError, type ResponseHeaders } from './calls.ts';
 import type { GrpcResponse, GrpcCall } from './grpc-server.ts';
 import { BULK_WRITE_BYTES } from './http2/output-memory.ts';
 import { runStepsDeferred } from './later-steps.ts';
-import { ChunkedResponse } from './long-answer.ts';
+import { ChunkedResponse } from './chunked-response.ts';
 import { protobufFieldHeader, PairEncoder } from '../../kv/pair-encoding.ts';
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { ByteAccount, ByteBudget } from './byte-budget.ts';
-import type { BidiStream } from './grpc-conversation.ts';
+import type { BidiStream } from './grpc-bidi.ts';
 import { WatchRequests } from './watch-requests.ts';
 
 /** Watch 1 exists, and every new watch is delayed until `admit`. */

@@ -4,7 +4,7 @@
  */
 import * as pb from '../../shared/contract/etcd/rpc.ts';
 import { decodeRequest } from './calls.ts';
-import { budgetExhaustedError, type BidiStream } from './grpc-conversation.ts';
+import { budgetExhaustedError, type BidiStream } from './grpc-bidi.ts';
 import type { RateLimitGate } from './limit-gate.ts';
 
 /** Approximate memory of a delayed request besides its bytes. */

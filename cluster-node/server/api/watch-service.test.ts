@@ -13,8 +13,8 @@ import { keyText } from '../../kv/ordered-map.ts';
 import type { KeyRange } from '../../kv/store.ts';
 import { WatchRegistry } from '../../kv/watches.ts';
 import { ByteAccount, ByteBudget } from './byte-budget.ts';
-import type { BidiHandler, BidiMethod, BidiStream } from './grpc-conversation.ts';
-import { MIN_WATCHERS_TO_BATCH } from './held-events.ts';
+import type { BidiHandler, BidiMethod, BidiStream } from './grpc-bidi.ts';
+import { MIN_WATCHERS_TO_BATCH } from './watch-event-buffer.ts';
 import type { NodePort } from './port.ts';
 import { watchMethods } from './watch-service.ts';
 

@@ -8,7 +8,7 @@ import { PROBE_SERVER_NAME, probeTimeoutMs } from '../../shared/contract/clients
 import { PROBE_CURVE, probeOverSocket } from '../../shared/formats/probe-call.ts';
 import { jsonCodec, StateFile } from '../../storage/state-file.ts';
 import { WATCHED_PORTS_FILE } from '../../storage/notes.ts';
-import type { LoadedConfig } from '../birth/load-config.ts';
+import type { LoadedConfig } from '../startup/load-config.ts';
 
 export type ProbingConfig = Pick<LoadedConfig, 'config' | 'dataDir' | 'peerTls' | 'clientTls'>;
 

@@ -8,7 +8,7 @@ import { PutRequest, RangeRequest } from '../../shared/contract/etcd/rpc.ts';
 import { PaxosCore } from '../../paxos/core.ts';
 import type { GrpcCall } from '../api/grpc-server.ts';
 import type { ClientCall } from '../api/port.ts';
-import { CORE_LIMITS } from '../birth/create-core.ts';
+import { CORE_LIMITS } from '../startup/create-core.ts';
 import { CoreLoop } from '../loop/core-loop.ts';
 import { NodeMeters } from '../telemetry/sample.ts';
 import { ClientPort, type ClientPortParts } from './client-port.ts';

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { parseAlarmKind } from '../../shared/contract/calls/earlier-releases.ts';
 import { activatedAlarm } from '../clients/client-port.ts';
 import { LogDisk } from '../loop/log-disk.ts';
-import { MemoryMonitor } from '../telemetry/memory-watch.ts';
+import { MemoryMonitor } from '../telemetry/memory-monitor.ts';
 import { Alarms } from './alarms.ts';
 import { alarmEvent, logMessageOf } from './event-text.ts';
 

@@ -14,7 +14,7 @@ import type {
 import type { NodeHealth } from '../../shared/contract/cluster/peer.ts';
 import { handOverReason } from '../../paxos/health-comparison.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
-import { LeaderSiteBackoff } from './site-patience.ts';
+import { LeaderSiteBackoff } from './site-backoff.ts';
 
 /** In election timeouts: how long a note counts, and how long a hand-over may take. */
 const NOTE_LASTS = 3;

@@ -1,6 +1,6 @@
 /** Classifies a refused certificate, at the end that refuses it and at the end that is told so. */
 import { parseCertificateError, certificateRefusal } from '../../shared/contract/calls/earlier-releases.ts';
-import type { LinkProblem } from '../../shared/contract/cluster/link-flaws.ts';
+import type { LinkProblem } from '../../shared/contract/cluster/link-problems.ts';
 import { supportsFeature, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import type { RefusedFrame } from './codec.ts';
 

@@ -13,7 +13,7 @@ import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import { createTlsServer } from '../net/current-tls.ts';
 import { listenOn } from '../net/listen.ts';
-import { PendingConnections } from '../net/newcomers.ts';
+import { PendingConnections } from '../net/pending-connections.ts';
 import { refusalOfCertificate } from './certificate-refusal.ts';
 import { decodeFrame, type DigestFrame, encodeFrame, type PeerFrame, type HelloFrame } from './codec.ts';
 import { FrameSplitter } from './frame-splitter.ts';

@@ -13,7 +13,7 @@ import type { SystemError } from '../../shared/contract/common/system-error.ts';
 import { CurrentTls } from '../net/current-tls.ts';
 import { encodeFrame, type HelloFrame, PEER_PROTOCOL_VERSION } from './codec.ts';
 import { OutboundLink } from './outbound-link.ts';
-import { ReportedLogLength } from './told-length.ts';
+import { ReportedLogLength } from './reported-log-length.ts';
 
 const peer = { memberSlot: 2, nodeId: 'n-peer0001', address: '127.0.0.1', peerPort: 1 };
 const hello: HelloFrame = {

@@ -6,7 +6,7 @@
 import { isIP } from 'node:net';
 import type tls from 'node:tls';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
-import { isRefusal, LINK_PROBLEM_REPEAT_MS, type LinkProblem } from '../../shared/contract/cluster/link-flaws.ts';
+import { isRefusal, LINK_PROBLEM_REPEAT_MS, type LinkProblem } from '../../shared/contract/cluster/link-problems.ts';
 import type { RequestId } from '../../shared/contract/cluster/peer.ts';
 import { connectTls } from '../net/current-tls.ts';
 import { linkProblemOfRefusal, linkProblemOfCertificate } from './certificate-refusal.ts';
@@ -15,10 +15,10 @@ import { FrameSplitter } from './frame-splitter.ts';
 import { checkNodeIdentity, foreignCaOf, type PeerTls } from './identity.ts';
 import { OutboundQueue } from './outbound-queue.ts';
 import { supportsFeature, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
-import { InFlightPage } from './page-under-way.ts';
+import { InFlightPage } from './in-flight-page.ts';
 import { negotiatedRelease, releaseAlpnOptions } from './release.ts';
 import { smallPacketsPass } from './small-packets.ts';
-import type { ReportedLogLength } from './told-length.ts';
+import type { ReportedLogLength } from './reported-log-length.ts';
 import {
   isDnsFailure,
   LOOKUP_TIMEOUT,

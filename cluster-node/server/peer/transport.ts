@@ -15,7 +15,7 @@ import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import type { PeerMessage, RequestId } from '../../shared/contract/cluster/peer.ts';
 import type { PeerMeter } from '../../monitoring/metrics/peer-meter.ts';
-import { isRefusalByPeer, type LinkProblem, type PeerRefusal } from '../../shared/contract/cluster/link-flaws.ts';
+import { isRefusalByPeer, type LinkProblem, type PeerRefusal } from '../../shared/contract/cluster/link-problems.ts';
 import { LogRateLimiter } from '../net/line-limit.ts';
 import { type DigestFrame, encodeFrame, type HelloFrame } from './codec.ts';
 import type { PeerTls } from './identity.ts';
@@ -23,7 +23,7 @@ import { InboundServer, type InboundServerOptions } from './inbound-server.ts';
 import type { LinkFilter } from './link-filter.ts';
 import { OutboundLink, type PeerAddress } from './outbound-link.ts';
 import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
-import { type LocalLogLength, ReportedLogLength } from './told-length.ts';
+import { type LocalLogLength, ReportedLogLength } from './reported-log-length.ts';
 import type { SystemError } from '../../shared/contract/common/system-error.ts';
 
 const REFUSAL_LINES = { atMost: 20, perMs: 10_000 };

@@ -1,6 +1,6 @@
 /** Bounded waits: a failing disk or a silent process costs one measurement, never the whole agent. */
 import { performance } from 'node:perf_hooks';
-import { ProgressTimeout } from '../../shared/basics/patience.ts';
+import { ProgressTimeout } from '../../shared/basics/progress-timeout.ts';
 
 const BUSY_RATIO = 0.5;
 

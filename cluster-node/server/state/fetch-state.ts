@@ -5,7 +5,7 @@ import { LogClosedError } from '../../storage/errors.ts';
 import type { Storage } from '../../storage/storage.ts';
 import type { Alarms } from '../events/alarms.ts';
 import type { SnapshotManager } from './snapshots.ts';
-import type { StateManager } from './state-keeper.ts';
+import type { StateManager } from './state-manager.ts';
 
 export interface FetchStateParts {
   readonly snapshots: Pick<SnapshotManager, 'fetch'>;

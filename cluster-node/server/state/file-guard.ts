@@ -6,7 +6,7 @@
 import { relative } from 'node:path';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { PaxosEntry } from '../../shared/contract/cluster/peer.ts';
-import type { LostFile } from '../../storage/file-watch.ts';
+import type { LostFile } from '../../storage/file-monitor.ts';
 import type { Storage } from '../../storage/storage.ts';
 import type { Alarms } from '../events/alarms.ts';
 import type { InstalledState, SnapshotManager } from './snapshots.ts';

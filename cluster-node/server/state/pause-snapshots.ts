@@ -6,7 +6,7 @@ import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { Storage } from '../../storage/storage.ts';
 import { logCostBytes } from './snapshot-offers.ts';
 import type { SnapshotManager } from './snapshots.ts';
-import type { StateManager } from './state-keeper.ts';
+import type { StateManager } from './state-manager.ts';
 
 const PAUSE_MS = 500;
 /** What a new snapshot must save a start, in bytes of a snapshot. */

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { PutRequest } from '../../shared/contract/etcd/rpc.ts';
 import { encodeCommand, type KvOperation } from '../../kv/command.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
-import { MemoryMonitor } from '../telemetry/memory-watch.ts';
+import { MemoryMonitor } from '../telemetry/memory-monitor.ts';
 import { reclaimAtStart, reclaimOnTick } from './reclaim.ts';
 
 const MIB = 2 ** 20;

@@ -5,7 +5,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { FULL_QUOTA_RATIO } from '../../shared/contract/common/conditions.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
-import type { MemoryMonitor } from '../telemetry/memory-watch.ts';
+import type { MemoryMonitor } from '../telemetry/memory-monitor.ts';
 
 /** Takes a few percent of the time, so removing compacted versions delays nothing noticeably. */
 const VERSIONS_PER_MS = 100;

@@ -16,7 +16,7 @@ import type { NodeMembership } from '../members/membership.ts';
 import { CHECKSUM_SLOTS_KEPT } from './checksums.ts';
 import { FETCH_COST_BYTES, logCostBytes } from './snapshot-offers.ts';
 import type { SnapshotManager } from './snapshots.ts';
-import type { StateManager } from './state-keeper.ts';
+import type { StateManager } from './state-manager.ts';
 
 /** Receivers of all releases give up after 10 s of silence. */
 const MAX_WAIT_MS = 8000;

@@ -21,7 +21,7 @@ import { peerAdvisesSnapshot, fetchSnapshot } from '../peer/snapshot-client.ts';
 import { type SnapshotSource, serveSnapshot } from '../peer/snapshot-server.ts';
 import type { FlightRecorder } from '../../monitoring/recorder/recorder.ts';
 import { isNoSpace, SnapshotFailedError } from '../../storage/errors.ts';
-import type { WatchedFile } from '../../storage/file-watch.ts';
+import type { WatchedFile } from '../../storage/file-monitor.ts';
 import type { SnapshotInfo } from '../../storage/snapshot-file.ts';
 import type { SnapshotReader, SnapshotStore, SnapshotToWrite } from '../../storage/snapshot-store.ts';
 import type { Alarms } from '../events/alarms.ts';

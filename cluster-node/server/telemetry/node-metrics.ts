@@ -13,7 +13,7 @@ import { writeCallMetrics, writeProbeMetrics } from './client-metrics.ts';
 import type { NodeMeters } from './sample.ts';
 import { VERSION } from '../../shared/basics/version.ts';
 import { writeHostMetrics } from '../../monitoring/hardware/host-metrics.ts';
-import type { HostMonitor } from '../../monitoring/hardware/host-watch.ts';
+import type { HostMonitor } from '../../monitoring/hardware/host-monitor.ts';
 import { residentBytes } from '../process/resident-bytes.ts';
 
 export interface MetricSources {

@@ -1,5 +1,5 @@
 /** The figures that a node reports once a second. */
-import type { PeerRefusal } from '../../shared/contract/cluster/link-flaws.ts';
+import type { PeerRefusal } from '../../shared/contract/cluster/link-problems.ts';
 import { type Alarm, isStoppedByAlarm } from '../../shared/contract/common/alarms.ts';
 import type { MemberRole } from '../../shared/contract/cluster/configuration.ts';
 import type { ActiveNodeFault } from '../../shared/contract/faults/fault.ts';

@@ -12,7 +12,7 @@ import { OWN_RELEASE } from '../../shared/contract/cluster/peer-release.ts';
 import { isLeaseRenewal } from '../../kv/command.ts';
 import { PaxosCore } from '../../paxos/core.ts';
 import { type ClientServer, createClientServer } from '../api/client-server.ts';
-import { CORE_LIMITS } from '../birth/create-core.ts';
+import { CORE_LIMITS } from '../startup/create-core.ts';
 import { ClientPort } from '../clients/client-port.ts';
 import { PendingCalls } from '../clients/pending.ts';
 import { CoreLoop } from '../loop/core-loop.ts';

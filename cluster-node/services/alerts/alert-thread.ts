@@ -8,7 +8,7 @@ import { type Receiver, secretNameOf, tokenNameOf } from '../../shared/contract/
 import { type AlertTest, SEND_TIMEOUT_MS } from '../../shared/contract/services/alerts.ts';
 import { writeFileDurably } from '../../storage/files.ts';
 import { Alerter } from './alerter.ts';
-import type { MaySendCheck, SendFailure } from './courier.ts';
+import type { MaySendCheck, SendFailure } from './dispatcher.ts';
 import { deliverAlerts } from './deliver.ts';
 import { type AlertItem, alertItemOf, type AlertSender, alertSubject, testAlertItem } from './message.ts';
 import { nodeVitalsOf } from './report.ts';

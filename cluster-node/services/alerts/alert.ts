@@ -5,7 +5,7 @@
 import * as z from 'zod';
 import type { AlertSilence } from '../../shared/contract/services/alert-settings.ts';
 import { conditionNames, healthConditions } from '../../shared/judgement/judge.ts';
-import { incidentKindOf } from '../../shared/judgement/trouble.ts';
+import { incidentKindOf } from '../../shared/judgement/health-problem.ts';
 
 const deliveredSchema = z.object({
   round: z.number().int(),

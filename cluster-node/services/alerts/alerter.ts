@@ -9,8 +9,8 @@ import type { AlertSettings } from '../../shared/contract/services/alert-setting
 import { type AlertStatus, DEFAULT_ALERT_AFTER_MS } from '../../shared/contract/services/alerts.ts';
 import { type Alert, alertSchema, alertConditionOf, isSilenced } from './alert.ts';
 import { blackoutIn } from './blackout.ts';
-import { AlertTable, type ClockTimes } from './board.ts';
-import { AlertDispatcher, type SendAlerts, type SendFailure } from './courier.ts';
+import { AlertTable, type ClockTimes } from './alert-table.ts';
+import { AlertDispatcher, type SendAlerts, type SendFailure } from './dispatcher.ts';
 import { alertFindingsOf, type ClusterReports } from './findings.ts';
 import { type NamedMember, type NodeVitals, type VitalsReport, vitalsReportSchema } from './report.ts';
 

@@ -1,6 +1,6 @@
 /** While every node is down, none can send an alert. Afterwards, the nodes find that outage by comparing their downtimes. */
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
-import { healthProblemOf } from '../../shared/judgement/trouble.ts';
+import { healthProblemOf } from '../../shared/judgement/health-problem.ts';
 import type { ClusterReports, LocatedProblem } from './findings.ts';
 
 export interface Blackout {

@@ -3,7 +3,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Receiver } from '../../shared/contract/services/alert-settings.ts';
-import type { SendFailure } from './courier.ts';
+import type { SendFailure } from './dispatcher.ts';
 import { deliverAlerts } from './deliver.ts';
 import { smtpGreetingName } from './mail.ts';
 import { testAlertItem } from './message.ts';

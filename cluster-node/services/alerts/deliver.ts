@@ -11,7 +11,7 @@ import { formatDuration } from '../../shared/contract/common/wording.ts';
 import { OutboundError, outboundErrorOf } from '../../server/net/outbound-error.ts';
 import { type OutboundRequest, outboundRequest } from '../../server/net/outbound-http.ts';
 import { shouldUseProxy } from '../../server/net/proxy-exceptions.ts';
-import { type MaySendCheck, type SendFailure, sendFailure } from './courier.ts';
+import { type MaySendCheck, type SendFailure, sendFailure } from './dispatcher.ts';
 import {
   alertmanagerBody,
   alertFingerprint,

@@ -19,7 +19,7 @@ import {
 } from '../../shared/judgement/judge.ts';
 import { pathConditions } from '../../shared/judgement/link-conditions.ts';
 import { nodesAtFault } from '../../shared/judgement/peer-refusals.ts';
-import { type HealthProblem, healthProblemsOf } from '../../shared/judgement/trouble.ts';
+import { type HealthProblem, healthProblemsOf } from '../../shared/judgement/health-problem.ts';
 import type { Alert } from './alert.ts';
 import type { NamedMember, NodeVitals } from './report.ts';
 

@@ -9,7 +9,7 @@ import { OutboundError, outboundErrorOf } from '../../server/net/outbound-error.
 import { formatDuration } from '../../shared/contract/common/wording.ts';
 import type { MailReceiver } from '../../shared/contract/services/alert-settings.ts';
 import { type DeliveryFailureCause, SEND_TIMEOUT_MS } from '../../shared/contract/services/alerts.ts';
-import { type SendFailure, sendFailure } from './courier.ts';
+import { type SendFailure, sendFailure } from './dispatcher.ts';
 
 const LOOKUP_MS = 1000;
 

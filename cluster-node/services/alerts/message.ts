@@ -5,7 +5,7 @@ import { type IncidentKind, isOutage } from '../../shared/contract/common/condit
 import { formatDuration, roundDuration } from '../../shared/contract/common/wording.ts';
 import { adviceOnFinding, type ConditionName, healthConditions } from '../../shared/judgement/judge.ts';
 import { alertConditionOf } from './alert.ts';
-import type { AlertNotice } from './courier.ts';
+import type { AlertNotice } from './dispatcher.ts';
 
 export interface AlertSender {
   readonly clusterId: string;

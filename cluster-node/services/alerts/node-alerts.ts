@@ -11,11 +11,11 @@ import type { DutiesFile } from '../../shared/contract/services/duties.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { proxyOf } from '../../shared/contract/services/outbound.ts';
 import type { BriefNodeSample } from '../../shared/contract/calls/sample.ts';
-import type { DutiesMonitor } from '../../server/birth/duties-watch.ts';
-import type { LoadedConfig } from '../../server/birth/load-config.ts';
+import type { DutiesMonitor } from '../../server/startup/duties-monitor.ts';
+import type { LoadedConfig } from '../../server/startup/load-config.ts';
 import type { PeerLinks } from '../../server/loop/peer-links.ts';
 import type { NodeMembership } from '../../server/members/membership.ts';
-import { FallbackReportChannel } from './second-way.ts';
+import { FallbackReportChannel } from './fallback-channel.ts';
 import type { ConfigureMessage, FromAlertThread, AlertThreadData, ToAlertThread } from './thread-messages.ts';
 
 export interface NodeAlertsParts {

@@ -1,6 +1,6 @@
 /** What a node tells the others of itself, so that each of them can judge the whole cluster. */
 import * as z from 'zod';
-import { pathProblemsSchema, peerRefusalSchema } from '../../shared/contract/cluster/link-flaws.ts';
+import { pathProblemsSchema, peerRefusalSchema } from '../../shared/contract/cluster/link-problems.ts';
 import { alarmSchema } from '../../shared/contract/common/alarms.ts';
 import { storageGrowthSchema } from '../../shared/contract/common/growth.ts';
 import { backupReportSchema } from '../../shared/contract/services/backups.ts';

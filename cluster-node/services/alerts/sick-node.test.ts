@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import type { LinkProblem } from '../../shared/contract/cluster/link-flaws.ts';
+import type { LinkProblem } from '../../shared/contract/cluster/link-problems.ts';
 import { Site } from './site.under-test.ts';
 
 let site: Site;

@@ -2,7 +2,7 @@
 import type { AlertSettings } from '../../shared/contract/services/alert-settings.ts';
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
 import { Alerter } from './alerter.ts';
-import { type AlertNotice, type SendFailure, sendFailure } from './courier.ts';
+import { type AlertNotice, type SendFailure, sendFailure } from './dispatcher.ts';
 import type { NamedMember, NodeVitals } from './report.ts';
 
 export const START_UNIX_MS = Date.UTC(2026, 5, 10);

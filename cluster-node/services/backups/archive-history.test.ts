@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type BackupMetadata, backupName } from '../../shared/contract/services/backups.ts';
 import { restorableRangesOf } from '../../shared/contract/services/periods.ts';
-import { segmentName } from '../../shared/contract/services/pieces.ts';
-import { ArchivedSegmentWriter } from '../../shared/formats/piece-format.ts';
-import { parseSegmentListing } from '../../shared/formats/piece-listing.ts';
+import { segmentName } from '../../shared/contract/services/segments.ts';
+import { ArchivedSegmentWriter } from '../../shared/formats/segment-format.ts';
+import { parseSegmentListing } from '../../shared/formats/segment-listing.ts';
 import {
   compareArchive,
   findArchiveResumePoints,
@@ -19,7 +19,7 @@ import {
 import { findArchiveEnds } from './archive-points.ts';
 import { checkBackupChain } from './check-chain.ts';
 import { FolderStore } from './folder-store.ts';
-import { withoutForkBackups, pruneReceipts, putSegment } from './piece-jobs.ts';
+import { withoutForkBackups, pruneReceipts, putSegment } from './segment-jobs.ts';
 import { listSegments } from './read-many.ts';
 import { S3Store } from './s3-store.ts';
 import { S3_LOGIN, StrictS3 } from './s3-under-test.ts';

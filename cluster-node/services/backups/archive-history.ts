@@ -13,7 +13,7 @@ import {
   historyStartOf,
   type LocalLogChecksums,
 } from '../../shared/contract/services/histories.ts';
-import type { LogPoint, ArchiveEnds } from '../../shared/contract/services/shipping.ts';
+import type { LogPoint, ArchiveEnds } from '../../shared/contract/services/archiving.ts';
 
 export type ArchiveSearch = Pick<BackupJobOf<'findEnds'>, 'sinceUnixMs' | 'skipsUnreadable' | 'sharedUpTo'>;
 

@@ -16,12 +16,12 @@ import {
   segmentFolderOf,
   segmentNamePrefix,
   readSegmentName,
-} from '../../shared/contract/services/pieces.ts';
-import type { LogPoint } from '../../shared/contract/services/shipping.ts';
-import { PieceError, ArchivedSegmentReader } from '../../shared/formats/piece-format.ts';
+} from '../../shared/contract/services/segments.ts';
+import type { LogPoint } from '../../shared/contract/services/archiving.ts';
+import { PieceError, ArchivedSegmentReader } from '../../shared/formats/segment-format.ts';
 import { withSegmentChecksums } from '../../shared/formats/receipt-name.ts';
 import { logPointOfBackup } from './archive-history.ts';
-import { readBackupMetadata, segmentOfFileName, MAX_CLOCK_SKEW_MS } from './piece-jobs.ts';
+import { readBackupMetadata, segmentOfFileName, MAX_CLOCK_SKEW_MS } from './segment-jobs.ts';
 import { listReceipts } from './receipts.ts';
 import { backupsNewestFirst } from './retention.ts';
 import { isPermanentReadError, backupsWithMetadata, listValidBackups, type BackupStorage } from './store.ts';

@@ -10,12 +10,12 @@ import {
   segmentFolderOf,
   segmentNamePrefix,
   readSegmentName,
-} from '../../shared/contract/services/pieces.ts';
+} from '../../shared/contract/services/segments.ts';
 import type { BackupChain, BackupChainCheck } from '../../shared/contract/services/verification.ts';
 import type { SegmentReceipt } from '../../shared/formats/receipt-name.ts';
 import { logPointOfBackup } from './archive-history.ts';
 import { withHistoryId, MAX_COMPARED_POINTS, logPointOfSegment } from './archive-points.ts';
-import { readBackupMetadata, MAX_CLOCK_SKEW_MS, StreamChecksum } from './piece-jobs.ts';
+import { readBackupMetadata, MAX_CLOCK_SKEW_MS, StreamChecksum } from './segment-jobs.ts';
 import { listReceipts } from './receipts.ts';
 import { backupsNewestFirst } from './retention.ts';
 import { backupsWithMetadata, type BackupStorage, sizeAndDigestOf } from './store.ts';

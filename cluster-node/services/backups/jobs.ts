@@ -19,7 +19,7 @@ import {
   type UnreadableBackup,
 } from '../../shared/contract/services/backup-jobs.ts';
 import type { BackupMetadata } from '../../shared/contract/services/backups.ts';
-import { type ArchivedSegment, segmentFolderOf, segmentName } from '../../shared/contract/services/pieces.ts';
+import { type ArchivedSegment, segmentFolderOf, segmentName } from '../../shared/contract/services/segments.ts';
 import type { BackupChainCheck } from '../../shared/contract/services/verification.ts';
 import { BACKUP_END_MAGIC, BACKUP_MAGIC, manifestBytes } from '../../shared/formats/backup-format.ts';
 import { findArchiveEnds } from './archive-points.ts';
@@ -27,7 +27,7 @@ import { checkBackupChain } from './check-chain.ts';
 import { requestFromPeer, writeAndWait } from './exchange.ts';
 import { FolderStore, parsePartialBackupName } from './folder-store.ts';
 import { firstLine, readToEndMarker } from './job-input.ts';
-import { withoutForkBackups, pruneSegments, pruneReceipts, putSegment } from './piece-jobs.ts';
+import { withoutForkBackups, pruneSegments, pruneReceipts, putSegment } from './segment-jobs.ts';
 import { listSegments, readManyFiles } from './read-many.ts';
 import { keyIdOf } from './receipts.ts';
 import { expiredBackups } from './retention.ts';

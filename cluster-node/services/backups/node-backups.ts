@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
 import type { SnapshotSource } from '../../server/api/port.ts';
-import type { DutiesMonitor } from '../../server/birth/duties-watch.ts';
+import type { DutiesMonitor } from '../../server/startup/duties-monitor.ts';
 import type { TlsPems } from '../../server/net/current-tls.ts';
 import { peerNodeIds } from '../../server/peer/identity.ts';
 import { VERSION } from '../../shared/basics/version.ts';
@@ -28,7 +28,7 @@ import {
 } from '../../shared/contract/services/backups.ts';
 import type { DutiesFile } from '../../shared/contract/services/duties.ts';
 import { beginsHistory } from '../../shared/contract/services/histories.ts';
-import type { ArchiverState } from '../../shared/contract/services/shipping.ts';
+import type { ArchiverState } from '../../shared/contract/services/archiving.ts';
 import type { VerifierState } from '../../shared/contract/services/verification.ts';
 import {
   failingOnReadErrors,
@@ -39,15 +39,15 @@ import {
   withKnownPoints,
 } from './archive-history.ts';
 import { serveBackupRequest, fetchBackupInventory } from './exchange.ts';
-import { BackupScheduler, type BackupSchedulerPort } from './keeper.ts';
+import { BackupScheduler, type BackupSchedulerPort } from './scheduler.ts';
 import type { BackupPolicy } from './needs.ts';
-import { type LogSource, prepareFinalSegment, createArchiver } from './node-shipping.ts';
+import { type LogSource, prepareFinalSegment, createArchiver } from './node-archiving.ts';
 import { NodeBackupVerification } from './node-verification.ts';
-import { LocalBackups } from './own-backups.ts';
-import { PRUNE_SEGMENTS_MS } from './piece-jobs.ts';
+import { LocalBackups } from './local-backups.ts';
+import { PRUNE_SEGMENTS_MS } from './segment-jobs.ts';
 import { MAX_JOB_MS, runJob } from './run-job.ts';
 import { sendToDestination } from './sender.ts';
-import type { LogArchiver } from './shipper.ts';
+import type { LogArchiver } from './archiver.ts';
 import { removeBackup, writeBackupMetadata } from './store.ts';
 import { describeFork } from './verification-problems.ts';
 

@@ -1,6 +1,6 @@
 /** Lists the archived segments of a store, and reads many files as one stream (formats/file-stream.ts). */
 import type { BackupJobOf } from '../../shared/contract/services/backup-jobs.ts';
-import { segmentFolderOf, segmentNameSchema } from '../../shared/contract/services/pieces.ts';
+import { segmentFolderOf, segmentNameSchema } from '../../shared/contract/services/segments.ts';
 import { ByteQueue } from '../../shared/formats/byte-queue.ts';
 import { FILE_END_MARKER, partHeader } from '../../shared/formats/file-stream.ts';
 import { receiptName } from '../../shared/formats/receipt-name.ts';
@@ -9,7 +9,7 @@ import { isPermanentReadError, type BackupStorage } from './store.ts';
 
 const SIZES_AT_ONCE = 32;
 
-/** Returns the lines of formats/piece-listing.ts. */
+/** Returns the lines of formats/segment-listing.ts. */
 export async function listSegments(
   store: BackupStorage,
   { clusterId, withSizes }: Pick<BackupJobOf<'listPieces'>, 'clusterId' | 'withSizes'>,

@@ -1,6 +1,6 @@
 /** Lists the receipts of archived segments (formats/receipt-name.ts). */
 import { hash } from 'node:crypto';
-import { segmentFolderOf, segmentNamePrefix } from '../../shared/contract/services/pieces.ts';
+import { segmentFolderOf, segmentNamePrefix } from '../../shared/contract/services/segments.ts';
 import { toReceiptPath, type SegmentReceipt, readReceiptName } from '../../shared/formats/receipt-name.ts';
 import type { BackupStorage } from './store.ts';
 

@@ -6,7 +6,7 @@ import {
   type HistoryFork,
   historyStartOf,
 } from '../../shared/contract/services/histories.ts';
-import type { LogPoint } from '../../shared/contract/services/shipping.ts';
+import type { LogPoint } from '../../shared/contract/services/archiving.ts';
 import {
   type BackupChain,
   type BackupChainCheck,

@@ -5,7 +5,7 @@
  */
 import { readBackupName } from '../../shared/contract/services/backups.ts';
 import { comparePoints } from '../../shared/contract/services/histories.ts';
-import type { LogPoint } from '../../shared/contract/services/shipping.ts';
+import type { LogPoint } from '../../shared/contract/services/archiving.ts';
 import {
   bestVerifiedRead,
   type BackupChain,

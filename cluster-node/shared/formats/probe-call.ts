@@ -2,7 +2,7 @@
  * The call of a probe (contract/probes.ts) on a socket that the caller opens. The request never changes, so it is
  * written as fixed HTTP/2 frames: a whole gRPC client would cost an idle node several times as much.
  */
-import { ProgressTimeout } from '../basics/patience.ts';
+import { ProgressTimeout } from '../basics/progress-timeout.ts';
 import { PROBE_HEADER } from '../contract/clients/client-calls.ts';
 import { PROBE_SERVER_NAME, type ProbeFailure, probeFailureOf } from '../contract/clients/probes.ts';
 

@@ -2,7 +2,7 @@
  * Nodes cannot decrypt an archived segment, so its sender leaves a receipt by which other hosts can verify it. A receipt is
  * an empty file whose name says everything, so one listing reads them all. A restore needs none.
  */
-import type { SegmentChecksums } from '../contract/services/pieces.ts';
+import type { SegmentChecksums } from '../contract/services/segments.ts';
 
 export interface SegmentReceipt {
   /** The segment's path at the destination. */

@@ -7,7 +7,7 @@ import {
   formatResourceUse,
   type ClientResource,
   sumResourceUse,
-} from '../contract/clients/holdings.ts';
+} from '../contract/clients/resource-use.ts';
 import { selectsApiServer } from '../contract/clients/kubernetes.ts';
 import { apiServersIn, activeLimitsIn } from '../contract/clients/serving.ts';
 import { formatList } from '../contract/common/wording.ts';

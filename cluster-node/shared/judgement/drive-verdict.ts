@@ -8,7 +8,7 @@ import {
   TOO_HOT_EXCEPTION,
 } from './drive-meaning.ts';
 import { lifeUsedPercent } from './drive-wear.ts';
-import type { HostProblem } from './host-troubles.ts';
+import type { HostProblem } from './host-problems.ts';
 
 export interface DriveVerdict {
   readonly drive: DriveHealth;

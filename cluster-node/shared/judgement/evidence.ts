@@ -6,7 +6,7 @@ import type { BriefNodeSample, RepeatedCrashes, ResourceShortage } from '../cont
 import type { ConsoleProbePath } from '../contract/clients/client-service.ts';
 import type { ServingReport } from '../contract/clients/serving.ts';
 import type { CapacitySettings } from '../contract/cluster/cluster-settings.ts';
-import type { PathProblem, PeerRefusal } from '../contract/cluster/link-flaws.ts';
+import type { PathProblem, PeerRefusal } from '../contract/cluster/link-problems.ts';
 import type { Alarm } from '../contract/common/alarms.ts';
 import type { ErrorDetails } from '../contract/common/error-kinds.ts';
 import type { StorageGrowth } from '../contract/common/growth.ts';

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { isRefusal, type LinkProblem, linkProblemSchema } from '../contract/cluster/link-flaws.ts';
+import { isRefusal, type LinkProblem, linkProblemSchema } from '../contract/cluster/link-problems.ts';
 import type { AlarmKind } from '../contract/common/alarms.ts';
 import { isOutage, RENEW_CERTIFICATES_BEFORE_MS } from '../contract/common/conditions.ts';
 import type { ServingReport } from '../contract/clients/serving.ts';
 import type { AbsenceReason, HealthEvidence, NodeEvidence, NodeReport } from './evidence.ts';
 import { headlineOf } from './headline.ts';
 import { type ConditionName, conditionNames, healthConditions, judgeHealth } from './judge.ts';
-import { healthProblemsOf } from './trouble.ts';
+import { healthProblemsOf } from './health-problem.ts';
 
 const NOW = 1_700_000_000_000;
 const quiet: ServingReport = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: false, stalledMs: 0 };

@@ -1,6 +1,6 @@
 /** The rows of the table of conditions for connections that fail although both ends are running. */
 import { CONSOLE_MEMBER_SLOT } from '../contract/clients/client-service.ts';
-import { LINK_PROBLEM_REPEAT_MS, type LinkProblem, type PeerRefusalReason } from '../contract/cluster/link-flaws.ts';
+import { LINK_PROBLEM_REPEAT_MS, type LinkProblem, type PeerRefusalReason } from '../contract/cluster/link-problems.ts';
 import type { AdviceTargets } from './causes/description.ts';
 import { commonLinkNodes, CORRUPTION_THRESHOLDS } from './causes/diagnosis.ts';
 import { networkPathCauses } from './causes/network-causes.ts';

@@ -5,7 +5,7 @@ import {
   type PeerRefusal,
   type PeerRefusalReason,
   peerRefusalReasons,
-} from '../contract/cluster/link-flaws.ts';
+} from '../contract/cluster/link-problems.ts';
 import { causeCatalog } from './causes/catalog.ts';
 import type { HealthEvidence } from './evidence.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { quotedOccurrence } from './condition.ts';
 import { RecurrenceTracker } from './recurrence.ts';
-import { healthProblemOf } from './trouble.ts';
+import { healthProblemOf } from './health-problem.ts';
 
 test('a recurrence does not reach back over a long pause', () => {
   const trouble = healthProblemOf(

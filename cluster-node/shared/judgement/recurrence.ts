@@ -5,7 +5,7 @@
 import { isOutage } from '../contract/common/conditions.ts';
 import { formatDuration, roundDuration } from '../contract/common/wording.ts';
 import { conditionNames, healthConditions } from './judge.ts';
-import type { HealthProblem } from './trouble.ts';
+import type { HealthProblem } from './health-problem.ts';
 
 const WINDOW_UNITS = 60;
 /** The spells must fill this share of the time since the first of them, and this many units. */

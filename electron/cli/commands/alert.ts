@@ -17,7 +17,7 @@ import { describeProxy } from '../../contract/proxy.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { deliveryAdvice } from '../../shared/delivery-advice.ts';
 import { formatZonedTime } from '../../shared/times.ts';
-import { commandLine } from '../again.ts';
+import { commandLine } from '../rerun-command.ts';
 import { command, type CommandArgs, commandGroup, type OptionValues } from '../command.ts';
 import { printPlannedSteps } from '../consent.ts';
 import { printResult, UsageError } from '../context.ts';

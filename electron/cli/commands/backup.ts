@@ -22,7 +22,7 @@ import {
   formatRetention,
 } from '../../contract/scheduled-backups.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { commandLine } from '../again.ts';
+import { commandLine } from '../rerun-command.ts';
 import { resolveBackupLocation, openBackup, s3LoginOf, s3Options, s3PartsOf, sourceOptions } from '../backup-source.ts';
 import { command, commandGroup, type OptionValues } from '../command.ts';
 import { printPlannedSteps } from '../consent.ts';

@@ -5,7 +5,7 @@ import { consentToRestarts } from '../../contract/consent.ts';
 import type { ClusterView } from '../../contract/model.ts';
 import { type Columns, certificateColumns, utcDay } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { commandLine } from '../again.ts';
+import { commandLine } from '../rerun-command.ts';
 import { command, type CommandArgs, commandGroup, type OptionValues } from '../command.ts';
 import { requireConsent, confirmPreview, confirmRestarts, printPlannedSteps, checkConfirmedName } from '../consent.ts';
 import { toCliFailure, printResult, refuseEarlierEngine, UsageError } from '../context.ts';

@@ -10,7 +10,7 @@ import {
 } from '../../contract/cluster-files.ts';
 import type { HostView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { commandLine } from '../again.ts';
+import { commandLine } from '../rerun-command.ts';
 import { command, type CommandArgs } from '../command.ts';
 import { requireConsent, confirmDowngrade, hasConsent, type ConsentRequest } from '../consent.ts';
 import {

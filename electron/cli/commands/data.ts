@@ -7,7 +7,7 @@ import type { ArchiveAccess, MissingHistory } from '../../contract/kv.ts';
 import type { Columns } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatZonedTime } from '../../shared/times.ts';
-import { rerunCommand } from '../again.ts';
+import { rerunCommand } from '../rerun-command.ts';
 import { readAgeIdentity } from '../backup-source.ts';
 import type { OptionValues } from '../command.ts';
 import { CommandFailure, toCliFailure, printNote, UsageError } from '../context.ts';

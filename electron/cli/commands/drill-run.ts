@@ -13,7 +13,7 @@ import {
 } from '../../contract/drills.ts';
 import { type Failure, operationIdSchema } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { rerunCommand } from '../again.ts';
+import { rerunCommand } from '../rerun-command.ts';
 import type { CommandArgs } from '../command.ts';
 import { requireConsent, hasConsent, checkConfirmedName } from '../consent.ts';
 import { CommandFailure, toCliFailure, printNote, printResult, UsageError } from '../context.ts';

@@ -11,7 +11,7 @@ import {
 } from '../../contract/drills.ts';
 import { type Columns, expectationColumns, formatInSeconds, stepColumns } from '../../contract/tables.ts';
 import { JUNIT_HEAD, toJunitXml, type SkippedDrill } from '../../engine/drills/report/junit.ts';
-import { withActualCommandName } from '../again.ts';
+import { withActualCommandName } from '../rerun-command.ts';
 import { CommandFailure, printNote } from '../context.ts';
 import { hintsFor } from '../hints.ts';
 import { indented, type OutputLines, labelledLines, paragraphs } from '../lines.ts';

@@ -3,7 +3,7 @@ import { formatDuration } from '../../../cluster-node/shared/contract/common/wor
 import type { CheckItem, LinkCheckResult } from '../../contract/checks.ts';
 import type { HostView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { commandLine } from '../again.ts';
+import { commandLine } from '../rerun-command.ts';
 import { command, type OptionValues } from '../command.ts';
 import { requireConsent } from '../consent.ts';
 import { printNote, printResult, UsageError } from '../context.ts';

@@ -17,7 +17,7 @@ import {
   type SkippedHost,
   formatPeerAddress,
 } from '../../shared/host-import.ts';
-import { rerunCommand, commandLine, type OptionOverrides } from '../again.ts';
+import { rerunCommand, commandLine, type OptionOverrides } from '../rerun-command.ts';
 import { command, type CommandArgs } from '../command.ts';
 import { toCliFailure, printNote, printResult, UsageError } from '../context.ts';
 import { parseName } from '../find.ts';

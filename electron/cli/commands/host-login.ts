@@ -15,7 +15,7 @@ import type { ConfiguredHost, HostAuth } from '../../contract/login.ts';
 import type { HostView, NewHost, Operation } from '../../contract/model.ts';
 import type { Remedy } from '../../contract/remedies.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { rerunCommand, commandLine, type OptionOverrides } from '../again.ts';
+import { rerunCommand, commandLine, type OptionOverrides } from '../rerun-command.ts';
 import { command, type OptionValues } from '../command.ts';
 import { confirmPreview } from '../consent.ts';
 import {

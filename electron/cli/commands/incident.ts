@@ -3,7 +3,7 @@ import { pluralize } from '../../../cluster-node/shared/contract/common/wording.
 import { describeAuthor } from '../../contract/authors.ts';
 import type { IncidentExplanation } from '../../contract/causes.ts';
 import { renewalRemedy } from '../../contract/certificates.ts';
-import { fromJsonDiffs } from '../../contract/changes.ts';
+import { fromJsonDiffs } from '../../contract/json-diff.ts';
 import {
   concernsCluster,
   type PeriodActivity,

@@ -30,7 +30,7 @@ import {
 import type { ArchiveAccess } from '../../contract/kv.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { formatZonedTime, isRelativeTime } from '../../shared/times.ts';
-import { rerunCommand, commandLine, type OptionOverrides } from '../again.ts';
+import { rerunCommand, commandLine, type OptionOverrides } from '../rerun-command.ts';
 import { runBatches, withProgress } from '../batches.ts';
 import { command, type OptionValues } from '../command.ts';
 import { confirmPreview } from '../consent.ts';

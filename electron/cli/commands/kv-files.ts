@@ -16,7 +16,7 @@ import {
   runImport,
 } from '../../shared/key-transfer.ts';
 import { raceWithAbort } from '../../shared/or-aborted.ts';
-import { rerunCommand } from '../again.ts';
+import { rerunCommand } from '../rerun-command.ts';
 import { runBatches, withProgress } from '../batches.ts';
 import { command, type OptionValues } from '../command.ts';
 import { confirmPreview } from '../consent.ts';

@@ -9,7 +9,7 @@ import {
 } from '../../contract/key-history.ts';
 import type { Columns } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { rerunCommand } from '../again.ts';
+import { rerunCommand } from '../rerun-command.ts';
 import { command } from '../command.ts';
 import { confirmPreview } from '../consent.ts';
 import { CommandFailure, toCliFailure, printNote, printResult, setRerunOptions } from '../context.ts';

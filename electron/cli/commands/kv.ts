@@ -5,7 +5,7 @@ import type { KeysFound } from '../../contract/key-search.ts';
 import { MAX_STORED_BYTES } from '../../contract/kv.ts';
 import { sizeColumns, sizeRows } from '../../contract/tables.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { rerunCommand, commandLine } from '../again.ts';
+import { rerunCommand, commandLine } from '../rerun-command.ts';
 import { command, commandGroup } from '../command.ts';
 import { requireConsent, checkConfirmedName } from '../consent.ts';
 import { CommandFailure, toCliFailure, printNote, printResult, UsageError } from '../context.ts';

@@ -10,7 +10,7 @@ import { pluralize, formatDuration } from '../../../cluster-node/shared/contract
 import { runRevocation } from '../../contract/client-leases.ts';
 import { grantorText, MAX_LEASE_ROWS } from '../../contract/leases.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { rerunCommand } from '../again.ts';
+import { rerunCommand } from '../rerun-command.ts';
 import { runBatches, withProgress } from '../batches.ts';
 import { command, commandGroup } from '../command.ts';
 import { confirmPreview, type ConsentOptions } from '../consent.ts';

@@ -5,7 +5,7 @@ import type { ClusterPlan } from '../../contract/clusters.ts';
 import type { QuorumAtStage } from '../../contract/members.ts';
 import type { HostPlan } from '../../contract/plan.ts';
 import { describeToleratedLosses } from '../../contract/survival.ts';
-import { commandLine } from '../again.ts';
+import { commandLine } from '../rerun-command.ts';
 import { checkRefusals, numberedLines } from '../consent.ts';
 import { printNote } from '../context.ts';
 import { hintsFor } from '../hints.ts';

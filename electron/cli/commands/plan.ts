@@ -3,7 +3,7 @@ import type { ClusterRequest } from '../../contract/clusters.ts';
 import type { ClusterView } from '../../contract/model.ts';
 import { describeToleratedLosses } from '../../contract/survival.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { commandLine } from '../again.ts';
+import { commandLine } from '../rerun-command.ts';
 import {
   type ClusterOptions,
   newClusterRequest,

@@ -1,7 +1,7 @@
 /** The log as it is on each node's disk, and which slots are chosen. */
 import { InvalidArgumentError } from 'commander';
 import { formatBallot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
-import type { DisplayOperation, DisplayValue } from '../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import type { DisplayOperation, DisplayValue } from '../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { SlotCell, SlotDetail, SlotRows } from '../../contract/slots.ts';
 import { command } from '../command.ts';

@@ -4,7 +4,7 @@ import { clientEndpointOf } from '../../../cluster-node/shared/contract/cluster/
 import { isProbeFailure, type ProbePathState } from '../../../cluster-node/shared/contract/clients/probes.ts';
 import { formatDuration, roundDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { describeAuthor } from '../../contract/authors.ts';
-import { fromJsonDiffs } from '../../contract/changes.ts';
+import { fromJsonDiffs } from '../../contract/json-diff.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import { labelKeysOf, labelOf } from '../../contract/labels.ts';
 import type { ClusterView, NodeView } from '../../contract/model.ts';
@@ -19,7 +19,7 @@ import {
 } from '../../contract/scheduled-backups.ts';
 import { pendingSettingsOf } from '../../contract/settings.ts';
 import type { Columns } from '../../contract/tables.ts';
-import { commandLine } from '../again.ts';
+import { commandLine } from '../rerun-command.ts';
 import { command } from '../command.ts';
 import { type GlobalOptions, printNote, printResult, withEngineToRead } from '../context.ts';
 import { hintsFor } from '../hints.ts';

@@ -13,7 +13,7 @@ import {
 } from '../../contract/what-if.ts';
 import { FailureError, failureOf } from '../../engine/state/failures/failure.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { withActualCommandName, commandLine } from '../again.ts';
+import { withActualCommandName, commandLine } from '../rerun-command.ts';
 import { command } from '../command.ts';
 import { printResult, UsageError } from '../context.ts';
 import { withWaitIndicator } from '../follow.ts';

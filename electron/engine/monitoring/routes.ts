@@ -1,6 +1,6 @@
 /** Routes the calls about health, history, logs, slots and clients. */
 import { implement } from '@orpc/server';
-import { toJsonDiffs } from '../../contract/changes.ts';
+import { toJsonDiffs } from '../../contract/json-diff.ts';
 import { clientCalls } from '../../contract/clients.ts';
 import { type FaultPeriod, type FaultPeriodsQuery, historyCalls } from '../../contract/history.ts';
 import { healthCalls } from '../../contract/host-health.ts';

@@ -10,7 +10,7 @@ import { alertSchema } from '../../../cluster-node/services/alerts/alert.ts';
 import { backupMetadataSchema } from '../../../cluster-node/shared/contract/services/backups.ts';
 import { readSavedDevices } from '../../../cluster-node/monitoring/hardware/devices/read-devices.ts';
 import { savedDrivesSchema } from '../../../cluster-node/monitoring/hardware/known-drives.ts';
-import { MaintenanceLockFile } from '../../../cluster-node/programs/maintenance/turn-note.ts';
+import { MaintenanceLockFile } from '../../../cluster-node/programs/maintenance/lock-file.ts';
 import { readDiskExits } from '../../../cluster-node/monitoring/recorder/disk-exits.ts';
 import { CrashHistory } from '../../../cluster-node/monitoring/recorder/crash-history.ts';
 import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
@@ -26,11 +26,11 @@ import { LeaseGrantorFile } from '../../../cluster-node/server/state/grantor-fil
 import { LogComparisonFiles } from '../../../cluster-node/server/state/log-notes.ts';
 import { parseAuthor } from '../../../cluster-node/shared/contract/clients/stamp.ts';
 import { nodeLayout } from '../../../cluster-node/shared/contract/host/host-layout.ts';
-import { readFirstStart } from '../../../cluster-node/storage/birth.ts';
+import { readFirstStart } from '../../../cluster-node/storage/first-start.ts';
 import { parseKnownDisks, parseQuarantine } from '../../../cluster-node/storage/notes.ts';
 import { refuseSuperseded, SupersededError } from '../../../cluster-node/storage/superseded.ts';
 import { readDowntime } from '../../../cluster-node/programs/supervisor/downtime-note.ts';
-import { parseLockOwner } from '../../../electron/engine/changes/record/lock-file.ts';
+import { parseLockOwner } from '../../../electron/engine/changes/cluster-record/lock-file.ts';
 
 const AT = 1_798_442_248_377;
 const folder = mkdtempSync(join(tmpdir(), 'sy-notes-'));

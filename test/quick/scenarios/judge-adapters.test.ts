@@ -5,7 +5,7 @@
 import { expect, it } from 'vitest';
 import { reportedEvidence } from '../../../cluster-node/services/alerts/findings.ts';
 import { nodeVitalsOf } from '../../../cluster-node/services/alerts/report.ts';
-import type { LinkProblem } from '../../../cluster-node/shared/contract/cluster/link-flaws.ts';
+import type { LinkProblem } from '../../../cluster-node/shared/contract/cluster/link-problems.ts';
 import { type AlarmKind, isStoppedByAlarm } from '../../../cluster-node/shared/contract/common/alarms.ts';
 import { recordedSampleSchema } from '../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeSample } from '../../../cluster-node/shared/contract/calls/sample.ts';

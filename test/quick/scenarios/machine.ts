@@ -1,7 +1,7 @@
 /** The replicated machine of a scenario: the last value that a client wrote. A value that is chosen twice is applied once. */
 import type { Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { type Barrier, decodeBarrier } from '../../../cluster-node/shared/contract/cluster/barrier.ts';
-import { kindOfValue } from '../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import { kindOfValue } from '../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import { textOf } from './narration.ts';
 
 export interface Machine {

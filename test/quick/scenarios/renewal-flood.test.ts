@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { BidiStream } from '../../../cluster-node/server/api/grpc-conversation.ts';
+import type { BidiStream } from '../../../cluster-node/server/api/grpc-bidi.ts';
 import { keepAliveMethods } from '../../../cluster-node/server/api/lease-service.ts';
 import { RenewalPace } from '../../../cluster-node/server/api/renewal-pace.ts';
 import { encodeMessage } from '../../../cluster-node/shared/basics/encode-message.ts';

@@ -9,7 +9,7 @@ import {
 import type { PaxosEntry } from '../../../cluster-node/shared/contract/cluster/peer.ts';
 import type { CoreEvent, CoreStatus, CoreEffect, CoreInput } from '../../../cluster-node/paxos/interface.ts';
 import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
-import { checkFirstStart } from '../../../cluster-node/storage/birth.ts';
+import { checkFirstStart } from '../../../cluster-node/storage/first-start.ts';
 import { LogDisk } from '../../simulation/log-disk.ts';
 import { readLog } from '../../simulation/simulated-disk.ts';
 import { ScenarioClients } from './clients.ts';

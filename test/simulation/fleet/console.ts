@@ -6,7 +6,7 @@ import { pino } from 'pino';
 import { VERSION } from '../../../cluster-node/shared/basics/version.ts';
 import type { Operation } from '../../../electron/contract/model.ts';
 import { caHandlers } from '../../../electron/engine/changes/access/ca-calls.ts';
-import { LOCK_TTL_SECONDS } from '../../../electron/engine/changes/record/lock-file.ts';
+import { LOCK_TTL_SECONDS } from '../../../electron/engine/changes/cluster-record/lock-file.ts';
 import { clusterFileHandlers } from '../../../electron/engine/changes/routes.ts';
 import { composeControlPlane } from '../../../electron/engine/control.ts';
 import type { OpenAgentChannel } from '../../../electron/engine/hosts/agents/agent-session.ts';

@@ -18,7 +18,7 @@ import { fenceData } from '../../../electron/engine/changes/generations/fence.ts
 import { settingRefusals } from '../../../electron/engine/changes/install/cluster/new-settings.ts';
 import { destroyClusterChange } from '../../../electron/engine/changes/install/cluster/removal.ts';
 import type { ProvisioningParts } from '../../../electron/engine/changes/install/cluster/rollout.ts';
-import { wipedMembers } from '../../../electron/engine/changes/install/plan/emptied-hosts.ts';
+import { wipedMembers } from '../../../electron/engine/changes/install/plan/wiped-hosts.ts';
 import { dataLossReportOf } from '../../../electron/engine/changes/recover/account.ts';
 import { findNodeDisks } from '../../../electron/engine/changes/recover/find-disks.ts';
 import { refuseIfMajorityReturned } from '../../../electron/engine/changes/recover/majority-lost.ts';
@@ -30,7 +30,7 @@ import { refuseOutdatedConsent } from '../../../electron/engine/changes/runner/c
 import { beginChange } from '../../../electron/engine/changes/runner/runner.ts';
 import { obstacleToStop } from '../../../electron/engine/changes/runner/stop-obstacles.ts';
 import { checkStop, type StopRequest, stopVoter } from '../../../electron/engine/changes/runner/stop-voter.ts';
-import { ProgressMonitor } from '../../../electron/engine/changes/runner/work-watch.ts';
+import { ProgressMonitor } from '../../../electron/engine/changes/runner/progress-monitor.ts';
 import { newestServedGeneration } from '../../../electron/engine/monitoring/status/generations.ts';
 import { blockingOrderAdvice } from '../../../electron/engine/monitoring/status/unfinished.ts';
 import { unfinishedReseed } from '../../../electron/engine/monitoring/status/unfinished-order.ts';

@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Alerter } from '../../../cluster-node/services/alerts/alerter.ts';
-import { sendFailure } from '../../../cluster-node/services/alerts/courier.ts';
+import { sendFailure } from '../../../cluster-node/services/alerts/dispatcher.ts';
 import { alertItemOf } from '../../../cluster-node/services/alerts/message.ts';
 import { nodeVitalsOf } from '../../../cluster-node/services/alerts/report.ts';
 import { isOutage } from '../../../cluster-node/shared/contract/common/conditions.ts';

@@ -6,7 +6,7 @@ import type { Random } from '../../../cluster-node/shared/basics/random.ts';
 import type { MemberSlot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import type { LogChecksumReport } from '../../../cluster-node/shared/contract/cluster/log-report.ts';
 import type { PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
-import { ReportedLogLength } from '../../../cluster-node/server/peer/told-length.ts';
+import { ReportedLogLength } from '../../../cluster-node/server/peer/reported-log-length.ts';
 import type { Scheduler } from '../../../cluster-node/programs/simulator/scheduler.ts';
 import type { ForgettingControl } from './controls.ts';
 import type { ComparedNode } from './node.ts';

@@ -8,7 +8,7 @@ import { encodeCommand } from '../../../cluster-node/kv/command.ts';
 import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
 import { PaxosCore } from '../../../cluster-node/paxos/core.ts';
 import type { CoreEffect } from '../../../cluster-node/paxos/interface.ts';
-import { CORE_LIMITS } from '../../../cluster-node/server/birth/create-core.ts';
+import { CORE_LIMITS } from '../../../cluster-node/server/startup/create-core.ts';
 import { ServingGate } from '../../../cluster-node/server/clients/serving-gate.ts';
 import { LogChecksums } from '../../../cluster-node/server/state/checksums.ts';
 import { LogComparison } from '../../../cluster-node/server/state/log-comparison.ts';

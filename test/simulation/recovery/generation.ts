@@ -5,7 +5,7 @@ import {
   firstConfiguration,
   majorityOf,
 } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
-import { kindOfValue } from '../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import { kindOfValue } from '../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import type { PaxosEntry } from '../../../cluster-node/shared/contract/cluster/peer.ts';
 import { exampleMember } from '../../../cluster-node/programs/simulator/example-member.ts';
 import { Violation } from '../../../cluster-node/programs/simulator/violation.ts';

@@ -1,12 +1,12 @@
 /** A node of one generation: the real core on a disk in memory, which a recovery can read. */
 import type { MemberSlot, Slot } from '../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { decodeBarrier } from '../../../cluster-node/shared/contract/cluster/barrier.ts';
-import { kindOfValue } from '../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import { kindOfValue } from '../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import type { PaxosEntry, PeerMessage } from '../../../cluster-node/shared/contract/cluster/peer.ts';
 import { addSlot } from '../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { PaxosCore } from '../../../cluster-node/paxos/core.ts';
 import type { DurableRecord, CoreEffect } from '../../../cluster-node/paxos/interface.ts';
-import { CORE_LIMITS } from '../../../cluster-node/server/birth/create-core.ts';
+import { CORE_LIMITS } from '../../../cluster-node/server/startup/create-core.ts';
 import { encodeWrite } from '../../../cluster-node/programs/simulator/decided-log.ts';
 import { MemoryDisk } from '../../../cluster-node/programs/simulator/memory-disk.ts';
 import { APPLY_MS, SimulatedRuntime } from '../../../cluster-node/programs/simulator/runtime.ts';

@@ -3,7 +3,7 @@ import { CountedCall } from '../../../cluster-node/monitoring/metrics/clients/co
 import { ClientRequests } from '../../../cluster-node/paxos/requests.ts';
 import { LeaseRenewals, type LeaseRenewal } from '../../../cluster-node/server/api/lease-renewals.ts';
 import { ClientPort } from '../../../cluster-node/server/clients/client-port.ts';
-import { LeaseExpirer } from '../../../cluster-node/server/clients/lease-warden.ts';
+import { LeaseExpirer } from '../../../cluster-node/server/clients/lease-expirer.ts';
 import { PendingCalls } from '../../../cluster-node/server/clients/pending.ts';
 import { CoreLoop } from '../../../cluster-node/server/loop/core-loop.ts';
 import { swapProperty } from '../fleet/virtual/swap.ts';

@@ -9,7 +9,7 @@ import { isIssuedFor } from '../../../electron/engine/state/certificates/certifi
 import { clientCasIn, EMPTY_TRUST, planTrust } from '../../../electron/engine/state/certificates/client-trust.ts';
 import { ClusterKeys } from '../../../electron/engine/state/certificates/cluster-keys.ts';
 import { issueUnderIntermediate, whyCannotSign } from '../../../electron/engine/state/certificates/issuer.ts';
-import { CaStore } from '../../../electron/engine/state/certificates/kept-cas.ts';
+import { CaStore } from '../../../electron/engine/state/certificates/ca-store.ts';
 import { certificateExpiry } from '../../../electron/engine/state/certificates/validity.ts';
 import { failureOf } from '../../../electron/engine/state/failures/failure.ts';
 import { foundingMemberFields } from '../../../electron/engine/state/store/records.ts';

@@ -34,7 +34,7 @@ const LEASES_END_EARLY: Sabotage = {
   put: 'ttl * 200',
 };
 const FAILS_OVER_SLOWLY: Sabotage = {
-  file: 'cluster-node/server/birth/create-core.ts',
+  file: 'cluster-node/server/startup/create-core.ts',
   instead: '    electionTimeoutMs,',
   put: '    electionTimeoutMs: 5 * electionTimeoutMs,',
 };

@@ -13,7 +13,7 @@ import { NO_TRUST } from '../../../cluster-node/shared/contract/cluster/trust.ts
 import { clientApiLeafRequest, createAuthority } from '../../../electron/engine/state/certificates/certificates.ts';
 import { clientCasIn } from '../../../electron/engine/state/certificates/client-trust.ts';
 import { issueUnderIntermediate } from '../../../electron/engine/state/certificates/issuer.ts';
-import { CaStore } from '../../../electron/engine/state/certificates/kept-cas.ts';
+import { CaStore } from '../../../electron/engine/state/certificates/ca-store.ts';
 import { commandsIn, root } from '../../fixtures/cli/synod.ts';
 import { admitted } from '../../fixtures/engine/client-files.ts';
 import { cleanUp } from '../../fixtures/engine/engine-under-test.ts';

@@ -10,7 +10,7 @@ import { createClientServer } from '../../../cluster-node/server/api/client-serv
 import * as pb from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { exportDatabase } from '../../../cluster-node/kv/etcd-database/export.ts';
 import { KeyValueMachine } from '../../../cluster-node/kv/machine.ts';
-import { machineOfSeed } from '../../../cluster-node/server/birth/seed-content.ts';
+import { machineOfSeed } from '../../../cluster-node/server/startup/seed-content.ts';
 import { readBackup } from '../../../electron/engine/changes/backup/backup-file.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { GrpcChannel } from '../../../electron/engine/hosts/etcd/grpc-channel.ts';

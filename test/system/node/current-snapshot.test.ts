@@ -2,7 +2,7 @@
 import { crc32 } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
 import { encodeCommand } from '../../../cluster-node/kv/command.ts';
-import { loadConfig } from '../../../cluster-node/server/birth/load-config.ts';
+import { loadConfig } from '../../../cluster-node/server/startup/load-config.ts';
 import { PutRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { open } from '../../../cluster-node/storage/storage-under-test.ts';
 import { createTestCluster, type TestNode } from '../../fixtures/test-cluster.ts';

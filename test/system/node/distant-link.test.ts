@@ -5,7 +5,7 @@ import tls from 'node:tls';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { encodeFrame, type HelloFrame, PEER_PROTOCOL_VERSION } from '../../../cluster-node/server/peer/codec.ts';
 import { OutboundLink } from '../../../cluster-node/server/peer/outbound-link.ts';
-import { ReportedLogLength } from '../../../cluster-node/server/peer/told-length.ts';
+import { ReportedLogLength } from '../../../cluster-node/server/peer/reported-log-length.ts';
 import {
   createAuthority,
   issueCertificate,

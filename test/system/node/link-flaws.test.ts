@@ -2,7 +2,7 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import tls from 'node:tls';
 import { afterEach, beforeAll, expect, test } from 'vitest';
-import type { LinkProblem } from '../../../cluster-node/shared/contract/cluster/link-flaws.ts';
+import type { LinkProblem } from '../../../cluster-node/shared/contract/cluster/link-problems.ts';
 import {
   encodeFrame,
   type PeerFrame,
@@ -11,7 +11,7 @@ import {
 } from '../../../cluster-node/server/peer/codec.ts';
 import { OutboundLink } from '../../../cluster-node/server/peer/outbound-link.ts';
 import { smallPacketsPass } from '../../../cluster-node/server/peer/small-packets.ts';
-import { ReportedLogLength } from '../../../cluster-node/server/peer/told-length.ts';
+import { ReportedLogLength } from '../../../cluster-node/server/peer/reported-log-length.ts';
 import {
   createAuthority,
   issueCertificate,

@@ -10,10 +10,10 @@ import { listValidBackups } from '../../../cluster-node/services/backups/store.t
 import { SENDER_SOCKET_VARIABLE } from '../../../cluster-node/shared/contract/services/backup-jobs.ts';
 import { serializeDuties } from '../../../cluster-node/shared/contract/services/duties.ts';
 import { segmentsAfter } from '../../../cluster-node/shared/contract/services/periods.ts';
-import { parseSegmentListing } from '../../../cluster-node/shared/formats/piece-listing.ts';
+import { parseSegmentListing } from '../../../cluster-node/shared/formats/segment-listing.ts';
 import { BACKUP_MAGIC } from '../../../cluster-node/shared/formats/backup-format.ts';
-import { ArchivedSegmentReader } from '../../../cluster-node/shared/formats/piece-format.ts';
-import { machineOfSeed } from '../../../cluster-node/server/birth/seed-content.ts';
+import { ArchivedSegmentReader } from '../../../cluster-node/shared/formats/segment-format.ts';
+import { machineOfSeed } from '../../../cluster-node/server/startup/seed-content.ts';
 import { nodeBundle } from '../../fixtures/built.ts';
 import { createTestCluster } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';

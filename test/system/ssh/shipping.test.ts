@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { HostRuntimes } from '../../../electron/engine/changes/install/host/runtimes.ts';
-import { ProgramUploader } from '../../../electron/engine/changes/install/host/shipped-files.ts';
+import { ProgramUploader } from '../../../electron/engine/changes/install/host/program-uploader.ts';
 import { sshSession } from '../../../electron/engine/hosts/port/ssh-transport.ts';
 import type { Upload } from '../../../electron/engine/hosts/port/transport.ts';
 import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';

@@ -11,7 +11,7 @@ import { SourceNotices } from '../data/no-majority.tsx';
 import { refetchEvery } from '../data/read-again.ts';
 import { CertificatesCard } from './certificates-card.tsx';
 import { ConnectCard, UserCertificateDialog } from './connect-card.tsx';
-import { type AccessChangeDraft, AccessChangeDialog } from './wish-dialog.tsx';
+import { type AccessChangeDraft, AccessChangeDialog } from './access-change-dialog.tsx';
 import { RolesCard, UsersCard } from './user-cards.tsx';
 
 /** Clients can change users and roles too. */

@@ -6,7 +6,7 @@ import type { ListedCertificate } from '../../../../electron/contract/access.ts'
 import { certificateStates } from '../../../../electron/contract/access-words.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { type Columns, certificateColumns } from '../../../../electron/contract/tables.ts';
-import { openClusterDialog } from '../../../actions/requests.ts';
+import { openClusterDialog } from '../../../dialogs/requests.ts';
 import { calls, refetchOnChange } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';

@@ -5,14 +5,14 @@ import { clientEndpointOf } from '../../../../cluster-node/shared/contract/clust
 import type { AccessState } from '../../../../electron/contract/access.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { type ClientAccess, etcdctlCall } from '../../../../electron/shared/client-call.ts';
-import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { calls, refetchOnChange, refreshQueries } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { CopyButton } from '../../../ui/copy-button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
-import { MessageList } from '../../../ui/sentences.tsx';
+import { MessageList } from '../../../ui/message-list.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 
 export function ConnectCard({ cluster, onCertificate }: { cluster: ClusterView; onCertificate?: () => void }) {

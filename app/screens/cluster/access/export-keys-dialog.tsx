@@ -2,7 +2,7 @@ import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { passphraseSchema } from '../../../../electron/contract/adoption.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { calls } from '../../../state/calls.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';

@@ -1,17 +1,17 @@
 import { type ReactNode, useState } from 'react';
 import type { RotationRequest } from '../../../../electron/contract/certificates.ts';
 import { consentToRestarts } from '../../../../electron/contract/consent.ts';
-import { CaChoice } from '../../../actions/cas/ca-choice.tsx';
-import { ChangeDialog } from '../../../actions/change-dialog.tsx';
-import type { ClusterDialogProps } from '../../../actions/requests.ts';
-import { stepsPreview } from '../../../actions/steps-preview.tsx';
+import { CaChoice } from '../../../dialogs/cas/ca-choice.tsx';
+import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import type { ClusterDialogProps } from '../../../dialogs/requests.ts';
+import { stepsPreview } from '../../../dialogs/steps-preview.tsx';
 import { formatRoute } from '../../../route/route.ts';
 import { calls } from '../../../state/calls.ts';
 import { CheckField } from '../../../ui/check-field.tsx';
-import { Collapsible } from '../../../ui/fold.tsx';
-import { MessageList } from '../../../ui/sentences.tsx';
+import { Collapsible } from '../../../ui/collapsible.tsx';
+import { MessageList } from '../../../ui/message-list.tsx';
 import { useForm } from '../../../ui/use-form.ts';
-import { RollingRestartNotice } from '../in-turn.tsx';
+import { RollingRestartNotice } from '../rolling-restart-notice.tsx';
 
 /** Replaces certificates. What it offers depends on the state of the keys when it opens. */
 export function RotateDialog(props: ClusterDialogProps) {

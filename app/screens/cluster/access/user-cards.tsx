@@ -9,7 +9,7 @@ import { Card } from '../../../ui/card.tsx';
 import { FilterField } from '../../../ui/filter-field.tsx';
 import { Menu, MenuItem } from '../../../ui/menu.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
-import type { AccessChangeDraft } from './wish-dialog.tsx';
+import type { AccessChangeDraft } from './access-change-dialog.tsx';
 
 interface CardProps {
   readonly state: AccessState;

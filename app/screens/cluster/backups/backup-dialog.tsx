@@ -1,9 +1,9 @@
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { joinLocalPath } from '../../../../electron/shared/local-paths.ts';
-import { FolderView, useFolderBrowser } from '../../../actions/backup/folder-view.tsx';
-import { RecipientsField, parseAgeRecipients } from '../../../actions/backup/recipients-field.tsx';
-import { useVerifiedBackup, VerifiedBackupView } from '../../../actions/backup/verified-view.tsx';
-import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { FolderView, useFolderBrowser } from '../../../dialogs/backup/folder-view.tsx';
+import { RecipientsField, parseAgeRecipients } from '../../../dialogs/backup/recipients-field.tsx';
+import { useVerifiedBackup, VerifiedBackupView } from '../../../dialogs/backup/verified-view.tsx';
+import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { calls } from '../../../state/calls.ts';
 import { CheckField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';

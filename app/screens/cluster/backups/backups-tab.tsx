@@ -3,7 +3,7 @@ import { type ReactNode, useState } from 'react';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import type { Columns } from '../../../../electron/contract/tables.ts';
-import { openClusterDialog } from '../../../actions/requests.ts';
+import { openClusterDialog } from '../../../dialogs/requests.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';

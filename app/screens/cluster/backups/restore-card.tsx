@@ -11,7 +11,7 @@ import {
   type DataAtRisk,
   ENABLE_ARCHIVING_ADVICE,
 } from '../../../../electron/contract/scheduled-backups.ts';
-import { openClusterDialog } from '../../../actions/requests.ts';
+import { openClusterDialog } from '../../../dialogs/requests.ts';
 import { calls, refetchOnChange } from '../../../state/calls.ts';
 import { useDerivedFromNow } from '../../../state/clock.ts';
 import { useEngineConnected } from '../../../state/connection.ts';

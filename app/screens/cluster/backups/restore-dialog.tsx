@@ -7,18 +7,18 @@ import {
   BackupSourcePicker,
   BackupSourceProgress,
   useBackupSource,
-} from '../../../actions/backup/backup-source.tsx';
-import { FolderRow } from '../../../actions/backup/folder-view.tsx';
+} from '../../../dialogs/backup/backup-source.tsx';
+import { FolderRow } from '../../../dialogs/backup/folder-view.tsx';
 import {
   SelectedRestorePoint,
   RestoreKindSwitch,
   RestorePointPicker,
   type RestoreKind,
-} from '../../../actions/backup/moment-picker.tsx';
-import { useRestorePoint } from '../../../actions/backup/use-moment.ts';
-import { ChangeDialog } from '../../../actions/change-dialog.tsx';
-import { OrderedSteps } from '../../../actions/in-order.tsx';
-import type { ClusterDialogProps } from '../../../actions/requests.ts';
+} from '../../../dialogs/backup/restore-point-picker.tsx';
+import { useRestorePoint } from '../../../dialogs/backup/use-restore-point.ts';
+import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import { OrderedSteps } from '../../../dialogs/ordered-steps.tsx';
+import type { ClusterDialogProps } from '../../../dialogs/requests.ts';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { RefusalsAndWarnings } from '../../../ui/objections.tsx';

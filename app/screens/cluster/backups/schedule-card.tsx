@@ -11,18 +11,18 @@ import {
   takesBackups,
 } from '../../../../electron/contract/scheduled-backups.ts';
 import { readSetting, settingTexts } from '../../../../electron/contract/settings.ts';
-import { RecipientsField, parseAgeRecipients } from '../../../actions/backup/recipients-field.tsx';
+import { RecipientsField, parseAgeRecipients } from '../../../dialogs/backup/recipients-field.tsx';
 import {
   isS3Location,
   s3LoginFromForm,
   EMPTY_S3_LOGIN,
   S3Fields,
   type S3LoginForm,
-} from '../../../actions/backup/s3-fields.tsx';
-import { ChangeDialog } from '../../../actions/change-dialog.tsx';
-import { type ClusterDialogProps, openClusterDialog } from '../../../actions/requests.ts';
-import { PendingSettingsNotice } from '../../../actions/rollout/apply.tsx';
-import { stepsPreview } from '../../../actions/steps-preview.tsx';
+} from '../../../dialogs/backup/s3-fields.tsx';
+import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import { type ClusterDialogProps, openClusterDialog } from '../../../dialogs/requests.ts';
+import { PendingSettingsNotice } from '../../../dialogs/rollout/apply.tsx';
+import { stepsPreview } from '../../../dialogs/steps-preview.tsx';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';

@@ -21,7 +21,7 @@ import {
   sizesTable,
   trafficTables,
 } from '../../../../electron/shared/client-tables.ts';
-import { openActionDialog, openLimitDialog } from '../../../actions/requests.ts';
+import { openActionDialog, openLimitDialog } from '../../../dialogs/requests.ts';
 import { parsePeriodChoice } from '../../../live/period-choice.ts';
 import { useRouteQuery } from '../../../route/router.ts';
 import { calls } from '../../../state/calls.ts';

@@ -3,7 +3,7 @@ import { notifyManager, useIsFetching, useQuery } from '@tanstack/react-query';
 import { History } from 'lucide-react';
 import { createContext, type ReactNode, use, useMemo, useState, useSyncExternalStore } from 'react';
 import type { ArchiveAccess, MissingHistory } from '../../../../electron/contract/kv.ts';
-import { AgeIdentityField, isCompleteAgeIdentity } from '../../../actions/backup/place-fields.tsx';
+import { AgeIdentityField, isCompleteAgeIdentity } from '../../../dialogs/backup/place-fields.tsx';
 import { calls, debouncedQuery, queryClient } from '../../../state/calls.ts';
 import { failureOf } from '../../../state/failure.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';

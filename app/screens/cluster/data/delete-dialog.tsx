@@ -1,6 +1,6 @@
 import { useState } from 'react';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type ChangedCluster, ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { type ChangedCluster, ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { calls } from '../../../state/calls.ts';
 import { formatCount } from '../../../words/format.ts';
 import type { KeyAsRead } from './key-detail.tsx';

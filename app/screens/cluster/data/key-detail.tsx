@@ -5,7 +5,7 @@ import { useState } from 'react';
 import type { KeyVersion } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type KeyValue, MAX_STORED_BYTES } from '../../../../electron/contract/kv.ts';
-import type { ChangedCluster } from '../../../actions/change-dialog.tsx';
+import type { ChangedCluster } from '../../../dialogs/change-dialog.tsx';
 import { linkToLease } from '../../../route/data-places.ts';
 import { calls } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';

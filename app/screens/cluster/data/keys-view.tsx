@@ -22,7 +22,7 @@ import { PaneFooter, NothingSelected, ListDetailPanes } from './panes.tsx';
 import { refetchKeyData } from './read-again.ts';
 import { isLatestRead } from './reading.ts';
 import { isSearchActive, type KeyListState, emptyKeySearch, type KeySearchInput, useKeys } from './use-keys.ts';
-import { useDebounced } from './use-settled.ts';
+import { useDebounced } from './use-debounced.ts';
 import { WriteDialog, type WriteTarget } from './write-dialog.tsx';
 
 export interface ShownKeys {

@@ -3,7 +3,7 @@ import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { formatBytes, formatBytesApart } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type KeyValue, MAX_STORED_BYTES, MAX_VALUE_BYTES } from '../../../../electron/contract/kv.ts';
-import { type ChangedCluster, ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { type ChangedCluster, ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';

@@ -2,15 +2,15 @@
 import { useState } from 'react';
 import { type DrillPreview, type DrillInput, MAX_REPEATS, MAX_SEED } from '../../../../electron/contract/drills.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { ChangeDialog } from '../../../actions/change-dialog.tsx';
-import { startDrillSeries } from '../../../actions/drills/series.ts';
-import type { ClusterDialogProps } from '../../../actions/requests.ts';
+import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import { startDrillSeries } from '../../../dialogs/drills/series.ts';
+import type { ClusterDialogProps } from '../../../dialogs/requests.ts';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { remedyHints } from '../../../ui/hints.tsx';
 import { RefusalsAndWarnings } from '../../../ui/objections.tsx';
-import { MessageList } from '../../../ui/sentences.tsx';
+import { MessageList } from '../../../ui/message-list.tsx';
 import type { FormFields } from '../../../ui/use-form.ts';
 import type { DrillValidation } from './use-check.ts';
 

@@ -2,7 +2,7 @@
 
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { OperationProgress, useWatchedOperation } from '../../../actions/operation-progress.tsx';
+import { OperationProgress, useWatchedOperation } from '../../../dialogs/operation-progress.tsx';
 import { DrillChart } from '../../../charts/drill-picture.tsx';
 import { isRunning, useOperation } from '../../../live/operations.ts';
 import { calls } from '../../../state/calls.ts';

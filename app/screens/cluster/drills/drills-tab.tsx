@@ -4,13 +4,13 @@ import { Plus } from 'lucide-react';
 import { useEffect, useState } from 'react';
 import { type DrillReport, type LibraryDrill, seedOfRepetition } from '../../../../electron/contract/drills.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { changeDrafts, drillDrafts, openNewDraft } from '../../../actions/drills/drafts.ts';
+import { changeDrafts, drillDrafts, openNewDraft } from '../../../dialogs/drills/drafts.ts';
 import {
   drillSeriesByCluster,
   updateDrillSeries,
   dismissEndedSeries,
   type DrillSeries,
-} from '../../../actions/drills/series.ts';
+} from '../../../dialogs/drills/series.ts';
 import { isRunning, useOperations } from '../../../live/operations.ts';
 import { calls } from '../../../state/calls.ts';
 import { useStore } from '../../../state/store.ts';
@@ -19,7 +19,7 @@ import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { useForm } from '../../../ui/use-form.ts';
-import { DrillWorkspace } from './drill-desk.tsx';
+import { DrillWorkspace } from './drill-workspace.tsx';
 import type { SeedFields } from './drill-form.tsx';
 import { DrillReports } from './drill-reports.tsx';
 import { DrillRunView } from './drill-run-view.tsx';

@@ -7,7 +7,7 @@ import {
   type DrillPrediction,
   seedOfRepetition,
 } from '../../../../electron/contract/drills.ts';
-import { WhatIfPanel } from '../../../actions/drills/what-if.tsx';
+import { WhatIfPanel } from '../../../dialogs/drills/what-if.tsx';
 import { calls, debouncedQuery } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
@@ -15,7 +15,7 @@ import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { Collapsible } from '../../../ui/fold.tsx';
+import { Collapsible } from '../../../ui/collapsible.tsx';
 import { ExpectationsTable, DrillStepsTable, VerdictBadge } from './parts.tsx';
 
 /** Each prediction starts a program, so it waits longer than the check. */

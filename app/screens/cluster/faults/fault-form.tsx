@@ -25,7 +25,7 @@ import {
 } from '../../../../electron/shared/fault-forms.ts';
 import { isolateMember, namedPartition } from '../../../../electron/shared/partitions.ts';
 import { findTargetsIn, labelTargets } from '../../../../electron/shared/targets.ts';
-import { openActionDialog } from '../../../actions/requests.ts';
+import { openActionDialog } from '../../../dialogs/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { CheckField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';

@@ -1,12 +1,12 @@
 /** The faults of a cluster. Active ones show a countdown and how many messages each node has dropped. The status band heals all of them. */
 import { type ClusterView, type FaultView, mayBeActiveFault } from '../../../../electron/contract/model.ts';
-import { openActionDialog } from '../../../actions/requests.ts';
+import { openActionDialog } from '../../../dialogs/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Countdown, UnknownValue } from '../../../ui/figures.tsx';
-import { Collapsible } from '../../../ui/fold.tsx';
+import { Collapsible } from '../../../ui/collapsible.tsx';
 import { Swatch } from '../../../ui/swatch.tsx';
 import { formatClock, formatCount } from '../../../words/format.ts';
 

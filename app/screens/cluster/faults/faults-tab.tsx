@@ -1,8 +1,8 @@
 /** Injects faults. While links are selected, the graph and the consequences show what the fault would do. */
 import { useQuery } from '@tanstack/react-query';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { ConsequenceView } from '../../../actions/consequence-view.tsx';
-import { useActionPreview } from '../../../actions/use-preview.ts';
+import { ConsequenceView } from '../../../dialogs/consequence-view.tsx';
+import { useActionPreview } from '../../../dialogs/use-preview.ts';
 import { calls } from '../../../state/calls.ts';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';

@@ -1,5 +1,5 @@
 /** Important positions in the log, such as its start and the first hole. */
-import type { AcceptorFrontiers } from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import type { AcceptorFrontiers } from '../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import type { AcceptorView } from '../../../../electron/contract/slots.ts';
 import { formatCount } from '../../../words/format.ts';
 

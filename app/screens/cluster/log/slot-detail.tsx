@@ -7,7 +7,7 @@ import type {
   DisplayBytes,
   DisplayOperation,
   DisplayValue,
-} from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
+} from '../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import { formatBytes, plural, upperFirst } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { SlotCell, SlotDetail } from '../../../../electron/contract/slots.ts';
 import type { Columns } from '../../../../electron/contract/tables.ts';

@@ -3,7 +3,7 @@ import { isProbeFailure, type ProbePathState } from '../../../../cluster-node/sh
 import { CONSOLE_MEMBER_SLOT } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
-import { remedyActionsOf } from '../../../actions/remedy-ways.ts';
+import { remedyActionsOf } from '../../../dialogs/remedy-actions.ts';
 import { lastKnownNodeState } from '../../../live/last-known.ts';
 import { calls } from '../../../state/calls.ts';
 import { useEngineConnected } from '../../../state/connection.ts';

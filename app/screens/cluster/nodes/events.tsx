@@ -1,7 +1,7 @@
 import type { TimelineEvent } from '../../../../electron/contract/timeline-event.ts';
 import { useEvents } from '../../../live/events.ts';
 import { EventIcon } from '../../../ui/event-icon.tsx';
-import { Collapsible } from '../../../ui/fold.tsx';
+import { Collapsible } from '../../../ui/collapsible.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { formatClock } from '../../../words/format.ts';
 

@@ -4,7 +4,7 @@ import { clientEndpointOf } from '../../../../cluster-node/shared/contract/clust
 import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { DEFAULT_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { type ClusterView, formatBallot, type NodeSample, type NodeView } from '../../../../electron/contract/model.ts';
-import { openActionDialog, openDialog } from '../../../actions/requests.ts';
+import { openActionDialog, openDialog } from '../../../dialogs/requests.ts';
 import { fleetStore, useHosts } from '../../../live/fleet.ts';
 import { lastKnownNodeState } from '../../../live/last-known.ts';
 import { useNodeState, nodeRowBackground } from '../../../live/node-state.ts';

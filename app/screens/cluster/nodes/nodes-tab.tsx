@@ -1,7 +1,7 @@
 /** What each node reports. For a node that does not answer, the last known values are shown in grey with their age. */
 import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { openDialog } from '../../../actions/requests.ts';
+import { openDialog } from '../../../dialogs/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { TableHead } from '../../../ui/table-head.tsx';

@@ -1,11 +1,11 @@
 import type { ReactNode } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { RemedyButtons } from '../../../actions/outage/way-buttons.tsx';
-import { type RemedyAction, remedyActionsOf } from '../../../actions/remedy-ways.ts';
-import { openClusterDialog } from '../../../actions/requests.ts';
+import { RemedyButtons } from '../../../dialogs/outage/remedy-buttons.tsx';
+import { type RemedyAction, remedyActionsOf } from '../../../dialogs/remedy-actions.ts';
+import { openClusterDialog } from '../../../dialogs/requests.ts';
 import { formatRoute } from '../../../route/route.ts';
 import { FindingIcon } from '../../../ui/condition.tsx';
-import { Collapsible } from '../../../ui/fold.tsx';
+import { Collapsible } from '../../../ui/collapsible.tsx';
 import { Prose } from '../../../ui/prose.tsx';
 
 /** What will hurt later. */

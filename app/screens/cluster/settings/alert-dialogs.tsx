@@ -13,9 +13,9 @@ import {
 } from '../../../../electron/contract/alerts.ts';
 import { PROXY_EXCEPTION_FORMS, parseProxyExceptions, newProxySchema } from '../../../../electron/contract/proxy.ts';
 import { readDuration } from '../../../../electron/contract/quantities.ts';
-import { ChangeDialog } from '../../../actions/change-dialog.tsx';
-import type { ClusterDialogProps } from '../../../actions/requests.ts';
-import { stepsPreview } from '../../../actions/steps-preview.tsx';
+import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import type { ClusterDialogProps } from '../../../dialogs/requests.ts';
+import { stepsPreview } from '../../../dialogs/steps-preview.tsx';
 import { calls } from '../../../state/calls.ts';
 import { TextAreaField, SelectField, TextField } from '../../../ui/field.tsx';
 import { SegmentedControl } from '../../../ui/segmented.tsx';

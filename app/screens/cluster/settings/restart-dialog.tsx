@@ -1,9 +1,9 @@
 import { consentToRestarts } from '../../../../electron/contract/consent.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { ChangeDialog } from '../../../actions/change-dialog.tsx';
-import { stepsPreview } from '../../../actions/steps-preview.tsx';
+import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import { stepsPreview } from '../../../dialogs/steps-preview.tsx';
 import { calls } from '../../../state/calls.ts';
-import { RollingRestartNotice } from '../in-turn.tsx';
+import { RollingRestartNotice } from '../rolling-restart-notice.tsx';
 
 export function RestartDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
   const { clusterId, name } = cluster;

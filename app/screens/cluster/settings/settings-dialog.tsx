@@ -6,13 +6,13 @@ import { consentToRestarts } from '../../../../electron/contract/consent.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { readDuration } from '../../../../electron/contract/quantities.ts';
 import { pendingSettingsOf } from '../../../../electron/contract/settings.ts';
-import { ChangeDialog } from '../../../actions/change-dialog.tsx';
-import { type ClusterDialogProps, openClusterDialog } from '../../../actions/requests.ts';
-import { applyPlan, PLAN_REMAINING_LABEL, planPreview } from '../../../actions/rollout/apply.tsx';
-import { settingsChangeFromForm, SettingsFields, type SettingsForm } from '../../../actions/settings-fields.tsx';
+import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import { type ClusterDialogProps, openClusterDialog } from '../../../dialogs/requests.ts';
+import { applyPlan, PLAN_REMAINING_LABEL, planPreview } from '../../../dialogs/rollout/apply.tsx';
+import { settingsChangeFromForm, SettingsFields, type SettingsForm } from '../../../dialogs/settings-fields.tsx';
 import { calls } from '../../../state/calls.ts';
 import { TextField } from '../../../ui/field.tsx';
-import { MessageList } from '../../../ui/sentences.tsx';
+import { MessageList } from '../../../ui/message-list.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 
 export function SettingsDialog(props: ClusterDialogProps) {

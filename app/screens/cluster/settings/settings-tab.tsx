@@ -3,13 +3,13 @@ import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { describeProxy } from '../../../../electron/contract/proxy.ts';
 import { pendingSettingsOf, settingTexts } from '../../../../electron/contract/settings.ts';
-import { openActionDialog, openClusterDialog } from '../../../actions/requests.ts';
-import { PendingSettingsNotice } from '../../../actions/rollout/apply.tsx';
+import { openActionDialog, openClusterDialog } from '../../../dialogs/requests.ts';
+import { PendingSettingsNotice } from '../../../dialogs/rollout/apply.tsx';
 import { fleetStore } from '../../../live/fleet.ts';
 import { useStore } from '../../../state/store.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
-import { ValueActionRow } from '../../../ui/work-row.tsx';
+import { ValueActionRow } from '../../../ui/value-action-row.tsx';
 import { ProxyDialog } from './alert-dialogs.tsx';
 import { SharedRecordView } from './shared-record.tsx';
 

@@ -3,12 +3,12 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { hasMajorityAnswered, type SharedClusterRecord } from '../../../../electron/contract/adoption.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { AdoptDialog } from '../../../actions/adopt/adopt-dialog.tsx';
+import { AdoptDialog } from '../../../dialogs/adopt/adopt-dialog.tsx';
 import { isRunning, useOperations } from '../../../live/operations.ts';
 import { calls, refetchOnChange } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { MessageList } from '../../../ui/sentences.tsx';
+import { MessageList } from '../../../ui/message-list.tsx';
 import { formatDateTime } from '../../../words/format.ts';
 
 /** Another console may start or finish a change at any time. */

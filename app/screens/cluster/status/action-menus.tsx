@@ -4,7 +4,7 @@ import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-
 import type { Action } from '../../../../electron/contract/actions.ts';
 import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
 import { isolateMember } from '../../../../electron/shared/partitions.ts';
-import { openActionDialog } from '../../../actions/requests.ts';
+import { openActionDialog } from '../../../dialogs/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { NodeCondition } from '../../../ui/condition.tsx';
 import { Menu, MenuItem } from '../../../ui/menu.tsx';

@@ -12,10 +12,10 @@ import {
   unfinishedChangeActions,
   type RecommendedAction,
   recommendedActionFor,
-} from '../../../actions/outage/next-move.ts';
-import { OutageSince } from '../../../actions/outage/outage-band.tsx';
-import { isTrialDown, RestartTrial } from '../../../actions/outage/restart-trial.tsx';
-import { RemedyButtons } from '../../../actions/outage/way-buttons.tsx';
+} from '../../../dialogs/outage/recommended-action.ts';
+import { OutageSince } from '../../../dialogs/outage/outage-band.tsx';
+import { isTrialDown, RestartTrial } from '../../../dialogs/outage/restart-trial.tsx';
+import { RemedyButtons } from '../../../dialogs/outage/remedy-buttons.tsx';
 import { useOutage } from '../../../live/outages.ts';
 import { useHealth } from '../../../live/shown-health.ts';
 import { formatRoute } from '../../../route/route.ts';

@@ -2,8 +2,8 @@
 import { Popover } from '@base-ui/react/popover';
 import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { RemedyButtons } from '../../../actions/outage/way-buttons.tsx';
-import { remedyActionsOf } from '../../../actions/remedy-ways.ts';
+import { RemedyButtons } from '../../../dialogs/outage/remedy-buttons.tsx';
+import { remedyActionsOf } from '../../../dialogs/remedy-actions.ts';
 import { useHealth } from '../../../live/shown-health.ts';
 import { FindingIcon } from '../../../ui/condition.tsx';
 import { RunbookLinks } from '../../../ui/runbook-link.tsx';

@@ -1,8 +1,8 @@
 /** Creates a cluster: form, plan with all steps on each host, then progress. */
 import { useState } from 'react';
-import { ChangeDialog } from '../../../actions/change-dialog.tsx';
-import { openClusterButton } from '../../../actions/requests.ts';
-import { applyPlan, PLAN_REMAINING_LABEL, planPreview } from '../../../actions/rollout/apply.tsx';
+import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import { openClusterButton } from '../../../dialogs/requests.ts';
+import { applyPlan, PLAN_REMAINING_LABEL, planPreview } from '../../../dialogs/rollout/apply.tsx';
 import { useHosts } from '../../../live/fleet.ts';
 import { defaultVoters } from '../host-choice.tsx';
 import { ClusterFormView, useClusterForm } from './cluster-form-view.tsx';

@@ -3,18 +3,18 @@
  */
 import { useState } from 'react';
 import { DEFAULT_REVISION_BUMP } from '../../../../electron/contract/backup.ts';
-import { BackupSourcePicker, BackupSourceProgress, useBackupSource } from '../../../actions/backup/backup-source.tsx';
+import { BackupSourcePicker, BackupSourceProgress, useBackupSource } from '../../../dialogs/backup/backup-source.tsx';
 import {
   SelectedRestorePoint,
   RestoreKindSwitch,
   RestorePointPicker,
   type RestoreKind,
-} from '../../../actions/backup/moment-picker.tsx';
-import { useRestorePoint } from '../../../actions/backup/use-moment.ts';
-import { useVerifiedBackup, VerifiedBackupView } from '../../../actions/backup/verified-view.tsx';
-import { ChangeDialog } from '../../../actions/change-dialog.tsx';
-import { planPreview } from '../../../actions/rollout/apply.tsx';
-import { PlanView } from '../../../actions/rollout/plan-view.tsx';
+} from '../../../dialogs/backup/restore-point-picker.tsx';
+import { useRestorePoint } from '../../../dialogs/backup/use-restore-point.ts';
+import { useVerifiedBackup, VerifiedBackupView } from '../../../dialogs/backup/verified-view.tsx';
+import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import { planPreview } from '../../../dialogs/rollout/apply.tsx';
+import { PlanView } from '../../../dialogs/rollout/plan-view.tsx';
 import { useHosts } from '../../../live/fleet.ts';
 import { calls } from '../../../state/calls.ts';
 import { CheckField } from '../../../ui/check-field.tsx';

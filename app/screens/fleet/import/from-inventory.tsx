@@ -14,7 +14,7 @@ import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
-import { Collapsible } from '../../../ui/fold.tsx';
+import { Collapsible } from '../../../ui/collapsible.tsx';
 import { type HostSelectionProps, ImportableHosts } from './offered-hosts.tsx';
 
 type Field = keyof InventoryRequest;

@@ -12,7 +12,7 @@ import {
 } from '../../../../electron/shared/host-import.ts';
 import { Button } from '../../../ui/button.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
-import { MessageList } from '../../../ui/sentences.tsx';
+import { MessageList } from '../../../ui/message-list.tsx';
 
 /** A longer list gets a filter. */
 const SHORT_LIST = 8;

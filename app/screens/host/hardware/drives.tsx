@@ -5,14 +5,14 @@ import { formatBytes, plural } from '../../../../cluster-node/shared/contract/co
 import type { DriveHealth, HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import type { Columns } from '../../../../electron/contract/tables.ts';
-import { ChangeDialog } from '../../../actions/change-dialog.tsx';
+import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { FindingIcon } from '../../../ui/condition.tsx';
 import { Age, UnknownValue } from '../../../ui/figures.tsx';
-import { Collapsible } from '../../../ui/fold.tsx';
+import { Collapsible } from '../../../ui/collapsible.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
-import { MessageList } from '../../../ui/sentences.tsx';
+import { MessageList } from '../../../ui/message-list.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatCount, formatDate } from '../../../words/format.ts';
 import { SectionCard } from './section-card.tsx';

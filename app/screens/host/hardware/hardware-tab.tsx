@@ -8,7 +8,7 @@ import type { HostView } from '../../../../electron/contract/model.ts';
 import { isUnsampledHost } from '../../../live/last-known.ts';
 import { Card } from '../../../ui/card.tsx';
 import { FindingIcon } from '../../../ui/condition.tsx';
-import { Collapsible } from '../../../ui/fold.tsx';
+import { Collapsible } from '../../../ui/collapsible.tsx';
 import { formatCount } from '../../../words/format.ts';
 import { NetworkCards, StorageDevices } from './devices.tsx';
 import { DriveList } from './drives.tsx';

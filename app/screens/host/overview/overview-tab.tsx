@@ -13,7 +13,7 @@ import { useStore } from '../../../state/store.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FindingIcon } from '../../../ui/condition.tsx';
-import { Collapsible } from '../../../ui/fold.tsx';
+import { Collapsible } from '../../../ui/collapsible.tsx';
 import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
 import { Prose } from '../../../ui/prose.tsx';
 import { formatOffset } from '../../../words/format.ts';

@@ -1,17 +1,17 @@
 /** Changes the name, address or login of a host: form, preview, then progress. */
 import { useState } from 'react';
 import type { HostView } from '../../../../electron/contract/model.ts';
-import { ACCEPT_OUTAGE_LABEL, ChangeDialog } from '../../../actions/change-dialog.tsx';
-import { LoginFields } from '../../../actions/hosts/login-fields.tsx';
-import { hostChangeFromForm, loginFormOf } from '../../../actions/hosts/login-form.ts';
-import { OrderedSteps } from '../../../actions/in-order.tsx';
-import { StartedOperation } from '../../../actions/operation-progress.tsx';
+import { ACCEPT_OUTAGE_LABEL, ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import { LoginFields } from '../../../dialogs/hosts/login-fields.tsx';
+import { hostChangeFromForm, loginFormOf } from '../../../dialogs/hosts/login-form.ts';
+import { OrderedSteps } from '../../../dialogs/ordered-steps.tsx';
+import { StartedOperation } from '../../../dialogs/operation-progress.tsx';
 import { useOperation } from '../../../live/operations.ts';
 import { calls } from '../../../state/calls.ts';
 import { TextField } from '../../../ui/field.tsx';
 import { remedyHints } from '../../../ui/hints.tsx';
 import { RefusalsAndWarnings } from '../../../ui/objections.tsx';
-import { MessageList } from '../../../ui/sentences.tsx';
+import { MessageList } from '../../../ui/message-list.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 
 export function LoginDialog({ host, onClose }: { host: HostView; onClose: () => void }) {

@@ -2,7 +2,7 @@ import { useMutation } from '@tanstack/react-query';
 import { useCallback, useState } from 'react';
 import type { CheckItem } from '../../../../electron/contract/checks.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
-import { CheckList } from '../../../actions/hosts/check-list.tsx';
+import { CheckList } from '../../../dialogs/hosts/check-list.tsx';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';

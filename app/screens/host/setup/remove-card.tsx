@@ -1,15 +1,15 @@
 import { useState } from 'react';
 import type { HostRemovalPreview } from '../../../../electron/contract/host-removal.ts';
 import type { ClusterView, HostView } from '../../../../electron/contract/model.ts';
-import { ChangeDialog, type PreviewConfig } from '../../../actions/change-dialog.tsx';
-import { MembersDialog } from '../../../actions/members/members-dialog.tsx';
+import { ChangeDialog, type PreviewConfig } from '../../../dialogs/change-dialog.tsx';
+import { MembersDialog } from '../../../dialogs/members/members-dialog.tsx';
 import { fleetStore } from '../../../live/fleet.ts';
 import { goTo } from '../../../route/router.ts';
 import { calls } from '../../../state/calls.ts';
 import { useStore } from '../../../state/store.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
-import { MessageList } from '../../../ui/sentences.tsx';
+import { MessageList } from '../../../ui/message-list.tsx';
 
 export function RemoveCard({ host }: { host: HostView }) {
   const [isOpen, setOpen] = useState(false);

@@ -12,7 +12,7 @@ import {
   OPAQUE_LAYER_STATE,
   type DeviceSources,
   withLayerState,
-} from './chain.ts';
+} from './device-stack.ts';
 import { deviceMapperStack } from './device-mapper.ts';
 
 const DEAD = new Set(['offline', 'transport-offline', 'dead', 'deleting', 'connecting']);

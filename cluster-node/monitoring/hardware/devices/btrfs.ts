@@ -3,7 +3,7 @@ import type { StorageLayer } from '../../../shared/contract/host/devices.ts';
 import { mapSequentially, listKernelFolder, readKernelFile } from '../../metrics/kernel-files.ts';
 import { kernelNameOf } from '../../metrics/mount-devices.ts';
 import { blockDeviceStack } from './block-devices.ts';
-import { type DeviceStack, deviceStackOf, lacksDrive, type DeviceSources, withLayerState } from './chain.ts';
+import { type DeviceStack, deviceStackOf, lacksDrive, type DeviceSources, withLayerState } from './device-stack.ts';
 
 /** These match /sys and `btrfs device stats`. The counters last until somebody resets them. */
 const LOST_WRITES = /(write|flush)(_io)?_errs +[1-9]/;

@@ -10,7 +10,7 @@ import {
   OPAQUE_LAYER_STATE,
   type DeviceSources,
   withLayerState,
-} from './chain.ts';
+} from './device-stack.ts';
 
 /** Keyed by the first word of a device's UUID. */
 const kinds: Readonly<Record<string, StorageLayer['kind']>> = {

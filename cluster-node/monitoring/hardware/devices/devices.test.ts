@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { NetworkCard, Devices } from '../../../shared/contract/host/devices.ts';
-import { networkProblems, storageProblems } from '../../../shared/judgement/device-troubles.ts';
+import { networkProblems, storageProblems } from '../../../shared/judgement/device-problems.ts';
 import { countersOfMount, devicesOfMount, mountAt } from '../../metrics/mount-devices.ts';
 import { parseDiskCounters, parseMemory } from '../../metrics/proc.ts';
-import type { DeviceSources } from './chain.ts';
+import type { DeviceSources } from './device-stack.ts';
 import { readDevices } from './read-devices.ts';
-import { acceptedDevices, mergeDeviceHistory } from './with-memory.ts';
+import { acceptedDevices, mergeDeviceHistory } from './device-history.ts';
 
 type Edit = (capture: string) => string;
 const DATA = '/srv/data/synod';

@@ -9,7 +9,7 @@ import { btrfsUuidOf, devicesOfMount, mountAt } from '../../metrics/mount-device
 import { isReadOnlyMount, type Mount } from '../../metrics/proc.ts';
 import { blockDeviceStack } from './block-devices.ts';
 import { btrfsDeviceStack } from './btrfs.ts';
-import { type DeviceStack, deviceStackOf, type DeviceSources } from './chain.ts';
+import { type DeviceStack, deviceStackOf, type DeviceSources } from './device-stack.ts';
 import { zfsPoolStack } from './zfs.ts';
 
 const IFF_UP = 1;

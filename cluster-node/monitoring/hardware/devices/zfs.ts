@@ -11,7 +11,7 @@ import {
   missingDrive,
   type DeviceSources,
   withLayerState,
-} from './chain.ts';
+} from './device-stack.ts';
 
 /** A line of the status' table. */
 interface Row {

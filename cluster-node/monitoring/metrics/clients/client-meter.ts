@@ -31,7 +31,7 @@ import { LockoutTracker } from './lockouts.ts';
 import type { MethodMeter } from './method-meter.ts';
 import { PresentedCertificates } from './presented-certificates.ts';
 import { TrafficWindow } from './traffic-window.ts';
-import { type ClientResourceUse, topResourceUsers } from '../../../shared/contract/clients/holdings.ts';
+import { type ClientResourceUse, topResourceUsers } from '../../../shared/contract/clients/resource-use.ts';
 
 /** Five samples, with room for ticks that come early. */
 const WINDOW_MS = 4500;

@@ -8,7 +8,7 @@ import { realpath, statfs } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { readDevices, readSavedDevices } from '../../../monitoring/hardware/devices/read-devices.ts';
 import { storageTools } from '../../../monitoring/hardware/devices/storage-tools.ts';
-import { mergeDeviceHistory } from '../../../monitoring/hardware/devices/with-memory.ts';
+import { mergeDeviceHistory } from '../../../monitoring/hardware/devices/device-history.ts';
 import { readHardware } from '../../../monitoring/hardware/hardware.ts';
 import { readDrives } from '../../../monitoring/hardware/smart-reader.ts';
 import { mapSequentially, KERNEL_ROOTS } from '../../../monitoring/metrics/kernel-files.ts';

@@ -3,10 +3,14 @@ import { createReadStream } from 'node:fs';
 import type { Decrypter } from 'age-encryption';
 import { KeyValueMachine } from '../../../kv/machine.ts';
 import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
-import { type NamedSegment, type ArchivedSegment, readSegmentName } from '../../../shared/contract/services/pieces.ts';
+import {
+  type NamedSegment,
+  type ArchivedSegment,
+  readSegmentName,
+} from '../../../shared/contract/services/segments.ts';
 import type { ReplayJob, UnusableFile } from '../../../shared/contract/services/replay.ts';
 import { FileStreamReader } from '../../../shared/formats/file-stream.ts';
-import { PieceError, ArchivedSegmentReader } from '../../../shared/formats/piece-format.ts';
+import { PieceError, ArchivedSegmentReader } from '../../../shared/formats/segment-format.ts';
 import { readSnapshotFile } from '../../../storage/snapshot-file.ts';
 
 const READ_BYTES = 1 << 20;

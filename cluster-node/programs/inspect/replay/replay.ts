@@ -1,6 +1,6 @@
 /** Executes pieces of the log on a snapshot up to a target, and writes the result as a seed. */
 import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
-import { readSegmentName } from '../../../shared/contract/services/pieces.ts';
+import { readSegmentName } from '../../../shared/contract/services/segments.ts';
 import { CLOCK_SKEW_LIMIT_MS, type ReplayJob, type ReplayOutcome } from '../../../shared/contract/services/replay.ts';
 import { writeSeedFile } from '../seed-file.ts';
 import { executeLog, loadSnapshot } from './execute-log.ts';

@@ -4,7 +4,7 @@
  */
 import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
 import { isConfigurationValue } from '../../../shared/contract/cluster/configuration.ts';
-import type { ArchivedSegment } from '../../../shared/contract/services/pieces.ts';
+import type { ArchivedSegment } from '../../../shared/contract/services/segments.ts';
 import type { RestoreTarget } from '../../../shared/contract/services/replay.ts';
 import { type Command, decodeCommand, encodeCommand, stampTimeOf } from '../../../kv/command.ts';
 import type { LeaseExpiry } from '../../../kv/lease-request.ts';

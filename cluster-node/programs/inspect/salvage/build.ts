@@ -1,7 +1,7 @@
 /** Executes salvaged values on a salvaged snapshot, and writes the result as a snapshot file. */
 import type { SalvageBuildRequest, SalvagedSnapshot } from '../../../shared/contract/cluster/salvage.ts';
 import { KeyValueMachine } from '../../../kv/machine.ts';
-import { leaveSlotZero, machineOfSeed } from '../../../server/birth/seed-content.ts';
+import { leaveSlotZero, machineOfSeed } from '../../../server/startup/seed-content.ts';
 import { readSnapshotFile } from '../../../storage/snapshot-file.ts';
 import { writeSeedFile } from '../seed-file.ts';
 import { readEntries } from './entries.ts';

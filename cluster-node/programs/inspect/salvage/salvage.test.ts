@@ -10,7 +10,7 @@ import { PutRequest } from '../../../shared/contract/etcd/rpc.ts';
 import { encodeCommand } from '../../../kv/command.ts';
 import { KeyValueMachine } from '../../../kv/machine.ts';
 import type { DurableRecord } from '../../../paxos/interface.ts';
-import { installSeedSnapshot } from '../../../server/birth/seed.ts';
+import { installSeedSnapshot } from '../../../server/startup/seed.ts';
 import { LogComparisonFiles } from '../../../server/state/log-notes.ts';
 import { WorkMeter } from '../../../server/telemetry/work-meter.ts';
 import { SYNC_MARK_FILE } from '../../../storage/log/commands.ts';

@@ -7,12 +7,12 @@ import type { CountedCall } from '../../../monitoring/metrics/clients/counted-ca
 import { ByteAccount } from '../byte-budget.ts';
 import type { BeginCall } from '../call-counting.ts';
 import type { ApiCaller, CallerResolver } from '../caller.ts';
-import { type BidiMethod, budgetExhaustedError, type BidiStream } from '../grpc-conversation.ts';
+import { type BidiMethod, budgetExhaustedError, type BidiStream } from '../grpc-bidi.ts';
 import { GrpcError, parseGrpcTimeout, grpcStatusOf, tooManyRequests } from '../grpc-frame.ts';
 import { type GrpcResponse, type GrpcService, maxCallTimeoutMs, type UnaryMethod } from '../grpc-server.ts';
 import type { ResponseSource, StreamingMethod } from '../grpc-stream.ts';
 import type { RequestHeaders } from '../http2/header-decoder.ts';
-import { ChunkedResponse } from '../long-answer.ts';
+import { ChunkedResponse } from '../chunked-response.ts';
 import { JSON_TYPE, type HttpResponse, type HttpRequest, HTTP_TOO_LARGE } from './exchange.ts';
 import { type GatewayCall, gatewayCalls } from './gateway-calls.ts';
 import { parseJson, splitObjects } from './gateway-json.ts';

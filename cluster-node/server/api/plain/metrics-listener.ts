@@ -4,7 +4,7 @@
  */
 import { createServer } from 'node:http';
 import { explainListenError, listenOn } from '../../net/listen.ts';
-import { PendingConnections } from '../../net/newcomers.ts';
+import { PendingConnections } from '../../net/pending-connections.ts';
 import { parseRequestTarget } from './exchange.ts';
 import { type ObservedNode, StatusPages } from './status-pages.ts';
 

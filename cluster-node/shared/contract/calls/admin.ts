@@ -11,7 +11,7 @@ import { changeRefusalSchema, configurationChangeSchema, configurationSchema } f
 import { withEventFacts, withExitReason } from './earlier-releases.ts';
 import { exitReasonSchema } from '../common/exit-codes.ts';
 import { activeNodeFaultSchema, nodeFaultLeaseSchema } from '../faults/fault.ts';
-import { storedSlotsSchema, storedSlotValueSchema, slotWindowSchema } from '../cluster/held-slots.ts';
+import { storedSlotsSchema, storedSlotValueSchema, slotWindowSchema } from '../cluster/stored-slots.ts';
 import { releaseLockSchema, acquireLockSchema, lockResultSchema } from '../services/maintenance.ts';
 import { reportedWorkSchema } from '../common/node-work.ts';
 import { briefNodeSampleSchema, nodeSampleSchema } from './sample.ts';

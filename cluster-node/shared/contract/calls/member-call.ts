@@ -6,7 +6,7 @@ import { leaderSiteCallSchema } from '../cluster/leader-site.ts';
 import { leaseGrantorCallSchema } from '../cluster/lease-grantors.ts';
 import { logChecksumReportSchema } from '../cluster/log-report.ts';
 import { maintenanceLockMessageSchema } from '../services/maintenance.ts';
-import { archiverStateSchema } from '../services/shipping.ts';
+import { archiverStateSchema } from '../services/archiving.ts';
 import { verifierStateSchema } from '../services/verification.ts';
 import { fairSharingReportSchema } from '../clients/client-limits.ts';
 

@@ -3,7 +3,7 @@
  * Files and pages hold figures by position, so add new ones at the end of their list.
  */
 import * as z from 'zod';
-import { linkProblemSchema } from '../cluster/link-flaws.ts';
+import { linkProblemSchema } from '../cluster/link-problems.ts';
 import { nodeEventFields } from './admin.ts';
 import { type CallCounts, type HandshakeCounts, outcomeNames, refusalNames } from '../clients/client-calls.ts';
 import { withEventFacts } from './earlier-releases.ts';

@@ -2,7 +2,7 @@
  * What an agent reports once a second. A figure that could not be read is null (unknown), never zero.
  */
 import * as z from 'zod';
-import { pathProblemsSchema, peerRefusalSchema } from '../cluster/link-flaws.ts';
+import { pathProblemsSchema, peerRefusalSchema } from '../cluster/link-problems.ts';
 import { alarmSchema, isStoppedByAlarm } from '../common/alarms.ts';
 import { alertStatusSchema } from '../services/alerts.ts';
 import { backupReportSchema } from '../services/backups.ts';

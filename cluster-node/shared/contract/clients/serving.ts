@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { type ProbePathState, probePathStates, probedPathSchema } from './probes.ts';
 import { type Client, clientSchema } from './client-calls.ts';
 import { type ActiveLimit, activeLimitSchema } from './client-limits.ts';
-import { clientResourceUseSchema } from './holdings.ts';
+import { clientResourceUseSchema } from './resource-use.ts';
 
 /** Why a client keeps failing. Flight records hold a reason by its position, so add new ones at the end. */
 export const clientRefusalReasons = [

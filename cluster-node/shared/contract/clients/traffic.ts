@@ -14,7 +14,7 @@ import {
   apiUsageSchema,
 } from './client-calls.ts';
 import { type ClientEvent, clientEventKey, clientEventSchema } from './client-events.ts';
-import { clientResourceUseSchema, peakResourceUse, sumResourceUse, topResourceUsers } from './holdings.ts';
+import { clientResourceUseSchema, peakResourceUse, sumResourceUse, topResourceUsers } from './resource-use.ts';
 
 /**
  * A key's first two folders, such as "/registry/pods/". Empty: the key has no folder. null: the call names no key, or

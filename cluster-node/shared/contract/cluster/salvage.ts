@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import { configurationSchema } from './configuration.ts';
-import { displayValueSchema } from './held-slots.ts';
+import { displayValueSchema } from './stored-slots.ts';
 
 /** Stands in for the superblock of a former member, so that no release starts with the folder. */
 export const FORMER_SUPERBLOCK = 'superblock.former';

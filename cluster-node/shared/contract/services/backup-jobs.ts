@@ -15,8 +15,8 @@ import {
 import type { DutiesFile } from './duties.ts';
 import { historyForkSchema } from './histories.ts';
 import { proxyOf, proxyWithLoginSchema } from './outbound.ts';
-import { segmentChecksumsSchema, segmentNameSchema, archivedSegmentSchema } from './pieces.ts';
-import { logPointSchema, archiveEndsSchema } from './shipping.ts';
+import { segmentChecksumsSchema, segmentNameSchema, archivedSegmentSchema } from './segments.ts';
+import { logPointSchema, archiveEndsSchema } from './archiving.ts';
 import { backupChainSchema, keyIdSchema } from './verification.ts';
 
 const destinationWithLoginSchema = z.discriminatedUnion('kind', [
@@ -164,7 +164,7 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('list'), store: destinationWithLoginSchema, clusterId: z.string().nullable() }),
   /** Prints a backup. */
   z.object({ kind: z.literal('read'), store: destinationWithLoginSchema, name: backupMetadataSchema.shape.name }),
-  /** Prints the cluster's pieces as formats/piece-listing.ts says. Earlier releases neither print nor read sizes. */
+  /** Prints the cluster's pieces as formats/segment-listing.ts says. Earlier releases neither print nor read sizes. */
   z.object({
     kind: z.literal('listPieces'),
     store: destinationWithLoginSchema,

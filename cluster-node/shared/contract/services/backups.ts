@@ -7,7 +7,7 @@ import { tryParseJson } from '../common/parse-json.ts';
 import { authoritiesSchema } from '../cluster/authorities.ts';
 import { generationIdSchema } from '../cluster/generation.ts';
 import { historyForkSchema } from './histories.ts';
-import { logPointSchema } from './shipping.ts';
+import { logPointSchema } from './archiving.ts';
 import { keyIdSchema, verificationReportSchema } from './verification.ts';
 
 /** In a node's data folder. */

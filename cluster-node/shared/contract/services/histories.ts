@@ -6,8 +6,8 @@
  */
 import * as z from 'zod';
 import { generationIdSchema, parseGenerationId } from '../cluster/generation.ts';
-import type { LinkedSegment, ArchivedSegment } from './pieces.ts';
-import { type LogPoint, logPointSchema } from './shipping.ts';
+import type { LinkedSegment, ArchivedSegment } from './segments.ts';
+import { type LogPoint, logPointSchema } from './archiving.ts';
 
 /** Every backup of a later history has this in its note at the destination. */
 export const historyForkSchema = z.object({

@@ -10,8 +10,8 @@ import {
   generationOfHistory,
   withSharedFiles,
 } from './histories.ts';
-import { isUnverifiedSegment, type LinkedSegment } from './pieces.ts';
-import type { LogPoint } from './shipping.ts';
+import { isUnverifiedSegment, type LinkedSegment } from './segments.ts';
+import type { LogPoint } from './archiving.ts';
 
 const restorePointSchema = z.object({ atUnixMs: z.number(), revision: z.number() });
 export type RestorePoint = z.infer<typeof restorePointSchema>;

@@ -3,7 +3,7 @@
  * standard input, because it may hold a secret key. It prints one line of JSON for each event, and the outcome last.
  */
 import * as z from 'zod';
-import { segmentNameSchema } from './pieces.ts';
+import { segmentNameSchema } from './segments.ts';
 import { salvagedSnapshotSchema } from '../cluster/salvage.ts';
 
 /** The moment to restore. */

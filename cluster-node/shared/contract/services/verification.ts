@@ -1,7 +1,7 @@
 /** How the nodes verify the recovery point: the latest point that the backup destination alone can restore. */
 import * as z from 'zod';
 import { historyForkSchema } from './histories.ts';
-import { logPointSchema } from './shipping.ts';
+import { logPointSchema } from './archiving.ts';
 
 /** Identifies a set of encryption keys. */
 export const keyIdSchema = z.string().regex(/^(none|[0-9a-f]{12})$/);

@@ -1,9 +1,9 @@
 /** What the catalog says about a cause, whoever has found it. */
 import type { Client } from '../../contract/clients/client-calls.ts';
-import type { ClientResource } from '../../contract/clients/holdings.ts';
+import type { ClientResource } from '../../contract/clients/resource-use.ts';
 import type { ProbePathState } from '../../contract/clients/probes.ts';
 import type { CapacitySettings } from '../../contract/cluster/cluster-settings.ts';
-import type { PeerRefusalReason } from '../../contract/cluster/link-flaws.ts';
+import type { PeerRefusalReason } from '../../contract/cluster/link-problems.ts';
 import type { AlarmKind } from '../../contract/common/alarms.ts';
 import type { ExitReason } from '../../contract/common/exit-codes.ts';
 import type { Runbook } from '../../contract/common/runbooks.ts';

@@ -7,7 +7,7 @@ import { isInLeaderSite } from '../../monitoring/status/leader-site.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import { type MemberStatus, isVotingMember } from '../../monitoring/status/member-status.ts';
 import { isCutByFault } from '../../monitoring/status/node-words.ts';
-import { undoRemedies } from '../../monitoring/status/ways-back.ts';
+import { undoRemedies } from '../../monitoring/status/undo-remedies.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { noLeaderRefusal, runFailover } from './hand-over.ts';

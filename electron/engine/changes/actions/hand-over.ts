@@ -12,7 +12,7 @@ import { type ClusterStatus, hostNameOf, isServing, leaderMember } from '../../m
 import { isInLeaderSite } from '../../monitoring/status/leader-site.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
-import { undoRemedies } from '../../monitoring/status/ways-back.ts';
+import { undoRemedies } from '../../monitoring/status/undo-remedies.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { timeoutsMs } from '../../state/failures/limits.ts';
 import { type Advice, advice, remediesOf, adviceText } from '../../state/failures/pure/advice.ts';

@@ -21,7 +21,7 @@ import type { ConsequenceDraft } from './draft.ts';
 import { faultHoldersOf, whyCannotInject } from './holders.ts';
 import { injectFault } from './inject.ts';
 import { electionMs, nodesNotDown, hostCommandPreview } from './on-node.ts';
-import { VERIFY_STEP, verifyPartition, whyUnverified } from './prove-cut.ts';
+import { VERIFY_STEP, verifyPartition, whyUnverified } from './verify-partition.ts';
 
 export const partitionAction: ActionKind<ActionOf<'partition'>> & FaultKind<'partition'> = {
   recordedAs: 'faultInject',

@@ -8,7 +8,7 @@ import { tryOrNull } from '../../state/basics/attempt.ts';
 import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
 import { loadKeyPair } from '../../state/certificates/key-files.ts';
 import { writeDurably } from '../../state/computer/private-files.ts';
-import { type ClusterRecord, digestOfDuties } from '../record/cluster-record.ts';
+import { type ClusterRecord, digestOfDuties } from '../cluster-record/cluster-record.ts';
 import type { FoundNode } from './found-on-host.ts';
 
 /** Keeps the nodes' certificates and keys, so that the next plan has nothing to replace. `keepsNewer`: unless this console has issued later ones. */

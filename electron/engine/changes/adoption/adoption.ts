@@ -8,7 +8,7 @@ import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { knownRecord } from '../../state/store/known-records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
-import type { ClusterRecord } from '../record/cluster-record.ts';
+import type { ClusterRecord } from '../cluster-record/cluster-record.ts';
 import { recordDifferences } from './found-cluster.ts';
 import type { HostScanResult } from './found-on-host.ts';
 import { hostOfMember, hostOfNode, movedHost, type RecordedMember } from './recorded-hosts.ts';

@@ -9,8 +9,13 @@ import { splitPemCertificates } from '../../state/certificates/certificates.ts';
 import { certificateFingerprint } from '../../state/certificates/validity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice } from '../../state/failures/pure/advice.ts';
-import { type ClusterRecord, NewerFormatError, type SignedRecord, verifyRecord } from '../record/cluster-record.ts';
-import { isSuperseded, newerFormatFailure, withAlternative, newAuthorityAdvice } from '../record/judge.ts';
+import {
+  type ClusterRecord,
+  NewerFormatError,
+  type SignedRecord,
+  verifyRecord,
+} from '../cluster-record/cluster-record.ts';
+import { isSuperseded, newerFormatFailure, withAlternative, newAuthorityAdvice } from '../cluster-record/judge.ts';
 import type { FoundNode, HostScanResult } from './found-on-host.ts';
 
 /** The cluster that the hosts know. Throws FailureError `noRecord`, `whichCluster`. */

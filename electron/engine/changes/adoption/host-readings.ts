@@ -5,11 +5,11 @@ import { MAX_OBSERVATION_AGE_MS } from '../../monitoring/status/observed-cluster
 import { lockHolderOf } from '../../state/audit/this-console.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { type LockAndRecord, type MemberHost, readHostRecord } from '../record/ask-host.ts';
-import { recordDigestOf } from '../record/cluster-record.ts';
-import type { RecordOnHost } from '../record/judge.ts';
-import type { LockOwner } from '../record/lock-file.ts';
-import { hostsToQuery } from '../record/look-at-record.ts';
+import { type LockAndRecord, type MemberHost, readHostRecord } from '../cluster-record/ask-host.ts';
+import { recordDigestOf } from '../cluster-record/cluster-record.ts';
+import type { RecordOnHost } from '../cluster-record/judge.ts';
+import type { LockOwner } from '../cluster-record/lock-file.ts';
+import { hostsToQuery } from '../cluster-record/read-host-records.ts';
 
 /** A host without an agent, or with that of 0.5.0 or earlier, is read again after this time. */
 const READ_INTERVAL_MS = 15_000;

@@ -5,7 +5,7 @@ import { knownRecord } from '../../state/store/known-records.ts';
 import type { StoredHost } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import type { ClusterRecord } from '../record/cluster-record.ts';
+import type { ClusterRecord } from '../cluster-record/cluster-record.ts';
 import type { HostScanResult } from './found-on-host.ts';
 
 export type RecordedMember = ClusterRecord['members'][number];

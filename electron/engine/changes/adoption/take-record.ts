@@ -10,7 +10,7 @@ import { withOwnSettings } from '../../state/store/pure/pending-settings.ts';
 import type { StoredCluster, UnfinishedChange } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { ApplyContext, ClusterContext } from '../install/host/context.ts';
-import { type ClusterRecord, recordedNodesOf } from '../record/cluster-record.ts';
+import { type ClusterRecord, recordedNodesOf } from '../cluster-record/cluster-record.ts';
 import { conflictOf } from '../runner/conflicts.ts';
 import { saveAuthorities, saveNodeKeys, newestDuties, trustedDuties } from './adopted-keys.ts';
 import type { FoundNode } from './found-on-host.ts';

@@ -5,7 +5,7 @@ import {
   healthConditions,
 } from '../../../../cluster-node/shared/judgement/judge.ts';
 import { nodeConditions } from '../../../../cluster-node/shared/judgement/node-conditions.ts';
-import { incidentKindOf } from '../../../../cluster-node/shared/judgement/trouble.ts';
+import { incidentKindOf } from '../../../../cluster-node/shared/judgement/health-problem.ts';
 import type { AlertRule } from '../../../contract/alerts.ts';
 
 /** Only a console reports these. To its peers, a node that is down in any way is silent. */

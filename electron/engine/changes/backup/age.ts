@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import type { Encrypter } from 'age-encryption';
 import { FailureError } from '../../state/failures/failure.ts';
 import { writeIntoFile } from './backup-place.ts';
-import { badBackupError } from './file-pieces.ts';
+import { badBackupError } from './file-chunks.ts';
 
 export const AGE_MAGIC = Buffer.from('age-encryption.org/');
 

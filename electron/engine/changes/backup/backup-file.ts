@@ -11,7 +11,7 @@ import {
 import { type BackupContent, type BackupManifest, backupManifestSchema } from '../../../contract/backup.ts';
 import { reduceFullGcs } from '../../state/computer/garbage.ts';
 import { AGE_MAGIC, needsIdentityError, type ByteSink } from './age.ts';
-import { badBackupError, bytesAt, forEachChunk, type ChunkConsumer } from './file-pieces.ts';
+import { badBackupError, bytesAt, forEachChunk, type ChunkConsumer } from './file-chunks.ts';
 import { isSavedSnapshot, readSavedSnapshot } from './saved-snapshot.ts';
 
 /** The first bytes of a backup. */

@@ -24,7 +24,7 @@ import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { AGE_MAGIC, decrypt, needsIdentityError } from './age.ts';
 import { readBackup } from './backup-file.ts';
 import { writeErrorHandler, moveIntoPlace, refuseExistingFile } from './backup-place.ts';
-import { badBackupError, bytesAt } from './file-pieces.ts';
+import { badBackupError, bytesAt } from './file-chunks.ts';
 import type { BackupLocation } from './places.ts';
 import {
   listEachLocation,

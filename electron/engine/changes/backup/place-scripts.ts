@@ -12,7 +12,7 @@ import {
   readBackupName,
 } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import { SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { segmentFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';
+import { segmentFolderOf } from '../../../../cluster-node/shared/contract/services/segments.ts';
 import { toReceiptPath } from '../../../../cluster-node/shared/formats/receipt-name.ts';
 import { noOutput, type ReadingScript, type Shell } from '../../hosts/port/script.ts';
 import { sh, shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
@@ -72,7 +72,7 @@ export const listBackups: ReadingScript<
   },
 };
 
-/** Lists the directory of the cluster's segments to `stdoutTo`, as formats/piece-listing.ts says. */
+/** Lists the directory of the cluster's segments to `stdoutTo`, as formats/segment-listing.ts says. */
 export const listSegmentFiles: ReadingScript<AtPath & { clusterId: string }, void> = {
   name: 'listPieces',
   effect: 'reads',

@@ -14,7 +14,7 @@ import {
 } from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
 import type { BackupMetadata } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import { hostPaths, type InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
-import { type ListedSegment, parseSegmentListing } from '../../../../cluster-node/shared/formats/piece-listing.ts';
+import { type ListedSegment, parseSegmentListing } from '../../../../cluster-node/shared/formats/segment-listing.ts';
 import type { ScheduledBackup } from '../../../contract/scheduled-backups.ts';
 import type { HostLogin } from '../../hosts/port/transport.ts';
 import type { LiveContext } from '../../monitoring/live/context.ts';

@@ -15,7 +15,7 @@ import { hasBoltHeader, metaOffsets } from '../../../../cluster-node/shared/form
 import { BoltReader, type ReadableFile } from '../../../../cluster-node/shared/formats/bolt-reader.ts';
 import { IMPORTED_SLOT, readChanges, readState } from '../../../../cluster-node/shared/formats/etcd-buckets.ts';
 import type { SavedSnapshot } from '../../../contract/backup.ts';
-import { badBackupError, bytesAt, forEachChunk, type ChunkConsumer } from './file-pieces.ts';
+import { badBackupError, bytesAt, forEachChunk, type ChunkConsumer } from './file-chunks.ts';
 
 const ALIGNED_BYTES = 512;
 const DIGEST_BYTES = 32;

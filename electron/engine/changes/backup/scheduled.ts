@@ -19,8 +19,8 @@ import {
   isDiscardedAt,
 } from '../../../../cluster-node/shared/contract/services/histories.ts';
 import { restorableRangesOf } from '../../../../cluster-node/shared/contract/services/periods.ts';
-import { segmentFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';
-import { bestCopiesOf, type ListedSegment } from '../../../../cluster-node/shared/formats/piece-listing.ts';
+import { segmentFolderOf } from '../../../../cluster-node/shared/contract/services/segments.ts';
+import { bestCopiesOf, type ListedSegment } from '../../../../cluster-node/shared/formats/segment-listing.ts';
 import {
   type S3Login,
   type ScheduledBackup,

@@ -9,7 +9,7 @@ import { snapshotSizeIn, snapshotSlotIn } from '../../../../cluster-node/shared/
 import type { BackupManifest } from '../../../contract/backup.ts';
 import { NO_RESPONSE_ADVICE, EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
-import type { MemberRoute } from '../../hosts/registry/client-ways.ts';
+import type { MemberRoute } from '../../hosts/registry/client-routes.ts';
 import { createPrivateFile } from '../../state/computer/private-files.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';

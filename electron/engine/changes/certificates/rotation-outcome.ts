@@ -29,7 +29,7 @@ import { describeIssuer } from '../install/cluster/planned-cas.ts';
 import { type ClusterStep, type ClusterStepContext, CLUSTER_WIDE_STEP } from '../install/cluster/rollout.ts';
 import { stepName } from '../install/host/host-apply.ts';
 import { memberOf } from '../runner/follow.ts';
-import { waitWhileProgressing } from '../runner/work-watch.ts';
+import { waitWhileProgressing } from '../runner/progress-monitor.ts';
 import type { RotationProgress } from './rotation-round.ts';
 
 interface Done extends ClusterStepContext, RotationProgress {

@@ -7,7 +7,7 @@ import { emptySiteWarning } from '../../monitoring/status/leader-site.ts';
 import { plannedDomainTolerance, domainLossWarnings } from '../../monitoring/status/survival.ts';
 import { remediesOf } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
-import { sha256 } from '../install/host/look.ts';
+import { sha256 } from '../install/host/inspect-host.ts';
 import { canonicalJson } from '../install/plan/canonical-json.ts';
 import { alertSteps } from './alert-steps.ts';
 import { backupSteps } from './backup-steps.ts';

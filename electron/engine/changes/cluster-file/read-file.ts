@@ -4,7 +4,12 @@ import type * as z from 'zod';
 import { type ClusterFile, clusterFileJsonSchema, clusterFileSchema } from '../../../contract/cluster-file-format.ts';
 import { encodingProblem } from '../../../contract/text-file.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { unknownKeywordMessage, matchKeyword, yamlSourceText, parseLenientYaml } from '../../state/yaml/written.ts';
+import {
+  unknownKeywordMessage,
+  matchKeyword,
+  yamlSourceText,
+  parseLenientYaml,
+} from '../../state/yaml/lenient-yaml.ts';
 
 type Schema = z.core.JSONSchema.JSONSchema;
 export type YamlPath = readonly PropertyKey[];

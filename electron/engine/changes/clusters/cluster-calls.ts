@@ -14,7 +14,7 @@ import { destroyClusterChange } from '../install/cluster/removal.ts';
 import { rollingRestartChange } from '../install/cluster/restart.ts';
 import type { ProvisioningParts } from '../install/cluster/rollout.ts';
 import { beginMembersChange, previewMembers } from '../members/members.ts';
-import { viewSharedRecord } from '../record/shared-record.ts';
+import { viewSharedRecord } from '../cluster-record/shared-record.ts';
 import type { AcceptedRisks } from '../runner/change.ts';
 import { beginChange } from '../runner/runner.ts';
 import { getClientAccess, configureCluster } from './cluster-acts.ts';

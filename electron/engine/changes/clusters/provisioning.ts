@@ -15,7 +15,7 @@ import { failureAsAdvice, objectionFields } from '../../state/failures/pure/advi
 import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
 import { refuseOlderCopies } from '../data-folders/older-copies.ts';
 import { setLifecycle } from '../generations/phases.ts';
-import { refuseWipedHosts } from '../install/cluster/emptied.ts';
+import { refuseWipedHosts } from '../install/cluster/wiped.ts';
 import { checkHosts, skippedHostsError, hostNamesOf, reportUnreachableHosts } from '../install/cluster/hosts-away.ts';
 import { observeSettings } from '../install/cluster/new-settings.ts';
 import * as phase from '../install/cluster/phases.ts';
@@ -40,7 +40,7 @@ import {
   describeLeftovers,
   withLeftovers,
 } from '../members/leftovers.ts';
-import { staleRecordAdvice } from '../record/shared-record.ts';
+import { staleRecordAdvice } from '../cluster-record/shared-record.ts';
 import { refusalError, previewStepsOf } from '../runner/admission.ts';
 import type { Change, ChangePlan } from '../runner/change.ts';
 import { needsEveryVoter } from '../runner/consent.ts';

@@ -8,10 +8,10 @@ import { formatList } from '../../../../cluster-node/shared/contract/common/word
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice, objectionFields } from '../../state/failures/pure/advice.ts';
 import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
-import { rolloutMembers } from '../install/cluster/emptied.ts';
+import { rolloutMembers } from '../install/cluster/wiped.ts';
 import type { Rollout, RolloutStep } from '../install/cluster/rollout.ts';
 import type { HostApply } from '../install/host/host-apply.ts';
-import { describeOutdatedNodes } from '../install/plan/emptied-hosts.ts';
+import { describeOutdatedNodes } from '../install/plan/wiped-hosts.ts';
 import { hasForgottenVotes } from '../install/plan/salvage-plan.ts';
 import { refusalError } from '../runner/admission.ts';
 import { installRuntime } from './install-runtime.ts';

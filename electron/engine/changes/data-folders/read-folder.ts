@@ -8,7 +8,7 @@ import type { HostLogin } from '../../hosts/port/transport.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { hostPathsOf } from '../install/host/look.ts';
+import { hostPathsOf } from '../install/host/inspect-host.ts';
 import { dataDirOf } from '../install/plan/desired.ts';
 import { readEntries, readHostFile, type SalvageInput, surveyData } from './salvage-scripts.ts';
 

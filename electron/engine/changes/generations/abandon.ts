@@ -25,7 +25,7 @@ import {
   CLUSTER_WIDE_STEP,
 } from '../install/cluster/rollout.ts';
 import { stepName } from '../install/host/host-apply.ts';
-import { inspectHost } from '../install/host/look.ts';
+import { inspectHost } from '../install/host/inspect-host.ts';
 import type { HostStep } from '../install/plan/host-plan.ts';
 import { generationInConfig } from '../install/plan/set-aside.ts';
 import { previewStepsOf } from '../runner/admission.ts';
@@ -33,7 +33,7 @@ import type { Change } from '../runner/change.ts';
 import { runOnNode, stopGeneration as stopOnHost } from './fence.ts';
 import { clusterBeforeReseed, generationIdOfOrder } from './order.ts';
 import { continueGeneration, setLifecycleStep } from './phases.ts';
-import { planRollback } from './take-back.ts';
+import { planRollback } from './rollback.ts';
 
 interface Abandon {
   readonly clusterId: string;

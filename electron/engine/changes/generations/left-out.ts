@@ -2,9 +2,9 @@
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { isServing } from '../../monitoring/status/cluster-status.ts';
 import { type Advice, advice, remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
-import { memberOnHost } from '../install/cluster/emptied.ts';
+import { memberOnHost } from '../install/cluster/wiped.ts';
 import type { Rollout } from '../install/cluster/rollout.ts';
-import { describeWipedNodes } from '../install/plan/emptied-hosts.ts';
+import { describeWipedNodes } from '../install/plan/wiped-hosts.ts';
 
 /** Each sentence follows a space. Also recommends the remedies. */
 export function describeSkippedRolloutHosts(rollout: Rollout): string {

@@ -22,7 +22,7 @@ import {
 } from '../../state/store/records.ts';
 import { connectToNodeHost } from '../data-folders/read-folder.ts';
 import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
-import { skipWipedHosts } from '../install/cluster/emptied.ts';
+import { skipWipedHosts } from '../install/cluster/wiped.ts';
 import { checkHosts } from '../install/cluster/hosts-away.ts';
 import * as phase from '../install/cluster/phases.ts';
 import { desiredHostsOf, withVersions } from '../install/cluster/planning.ts';

@@ -4,7 +4,7 @@
  */
 import { NO_RESPONSE_ADVICE, EtcdCallError } from '../../hosts/etcd/call-error.ts';
 import { type EtcdChannel, EtcdClient } from '../../hosts/etcd/client.ts';
-import type { MemberRoute } from '../../hosts/registry/client-ways.ts';
+import type { MemberRoute } from '../../hosts/registry/client-routes.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { timeoutsMs } from '../../state/failures/limits.ts';
 import { advice, asNextStep, joinAdvice } from '../../state/failures/pure/advice.ts';

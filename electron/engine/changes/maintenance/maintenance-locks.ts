@@ -5,7 +5,7 @@ import {
   type NodeMaintenanceLock,
   releaseMaintenanceLocks,
   acquireMaintenanceLocks,
-} from '../../../../cluster-node/shared/contract/services/host-turn.ts';
+} from '../../../../cluster-node/shared/contract/services/host-locks.ts';
 import {
   LOCK_CALL_TIMEOUT_MS,
   type LockRefusal,

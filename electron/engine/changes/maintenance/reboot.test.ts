@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { MachineIdentity } from '../../state/computer/identity.ts';
 import { FailureError } from '../../state/failures/failure.ts';
-import { sha256 } from '../install/host/look.ts';
+import { sha256 } from '../install/host/inspect-host.ts';
 import { fleetContext } from '../runner/fleet-under-test.ts';
 import { beginChange } from '../runner/runner.ts';
 import { type RebootHost, type RebootParts, rebootChange } from './reboot.ts';

@@ -5,7 +5,7 @@ import type { RebootRequest } from '../../../contract/maintenance.ts';
 import { type MachineIdentity, isSameInstallation } from '../../state/computer/identity.ts';
 import { FailureError, failureOf, isAbort } from '../../state/failures/failure.ts';
 import type { UnfinishedChange } from '../../state/store/records.ts';
-import { sha256 } from '../install/host/look.ts';
+import { sha256 } from '../install/host/inspect-host.ts';
 import {
   type Change,
   type ReadOnlyContext,

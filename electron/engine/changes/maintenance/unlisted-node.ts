@@ -1,6 +1,6 @@
 /** Asks a node that the store does not have, through the agent of its own release. */
 import { asSentence } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { NodeMaintenanceLock } from '../../../../cluster-node/shared/contract/services/host-turn.ts';
+import type { NodeMaintenanceLock } from '../../../../cluster-node/shared/contract/services/host-locks.ts';
 import {
   LOCK_CALL_TIMEOUT_MS,
   type LockResult,

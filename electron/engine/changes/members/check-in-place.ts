@@ -8,7 +8,7 @@ import { asFailureBeforeChanges, FailureError } from '../../state/failures/failu
 import { portsOf, type StoredMember } from '../../state/store/records.ts';
 import type { ClusterStep, ClusterStepContext } from '../install/cluster/rollout.ts';
 import { stepName } from '../install/host/host-apply.ts';
-import { inspectHost, hostPathsOf } from '../install/host/look.ts';
+import { inspectHost, hostPathsOf } from '../install/host/inspect-host.ts';
 import { desiredNewMemberHost } from './newcomer.ts';
 import type { NamedHost } from './work.ts';
 

@@ -15,7 +15,7 @@ import {
 } from '../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import { successorOf, runFailover } from '../actions/hand-over.ts';
-import { fenceOutdatedNode } from '../generations/stand-down.ts';
+import { fenceOutdatedNode } from '../generations/fence-outdated.ts';
 import { desiredRemoval, verifyHostClean } from '../install/cluster/removal.ts';
 import {
   type ClusterStep,

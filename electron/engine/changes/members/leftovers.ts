@@ -11,7 +11,7 @@ import type { FleetStore } from '../../state/store/store.ts';
 import { shouldServe, startedMembers } from '../install/cluster/phases.ts';
 import { type RolloutStep } from '../install/cluster/rollout.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { waitWhileProgressing } from '../runner/work-watch.ts';
+import { waitWhileProgressing } from '../runner/progress-monitor.ts';
 import { describeDataFolder } from './consequences.ts';
 import { cleanUpMember, leaveCluster } from './leave.ts';
 import { withObservedMove, desiredHostOf, finishMove, undoMove } from './move-folders.ts';

@@ -7,11 +7,11 @@ import { FailureError } from '../../state/failures/failure.ts';
 import { dataFoldersOf, type StoredMember } from '../../state/store/records.ts';
 import { desiredHostsOf } from '../install/cluster/planning.ts';
 import type { ClusterStepContext } from '../install/cluster/rollout.ts';
-import { saveHostBaseline } from '../install/host/capture.ts';
-import { checkFolderAccess, folderAccessFinding } from '../install/host/closed-folder.ts';
+import { saveHostBaseline } from '../install/host/baseline.ts';
+import { checkFolderAccess, folderAccessFinding } from '../install/host/folder-access.ts';
 import { stepName } from '../install/host/host-apply.ts';
 import type { DesiredHost } from '../install/host/desired-host.ts';
-import { hostPathsOf } from '../install/host/look.ts';
+import { hostPathsOf } from '../install/host/inspect-host.ts';
 import { dataDirOf } from '../install/plan/desired.ts';
 import {
   COPY_LIMITS,

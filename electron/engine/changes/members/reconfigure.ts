@@ -17,7 +17,7 @@ import { asNextStep, joinAdvice } from '../../state/failures/pure/advice.ts';
 import type { StepName } from '../../state/operations/operations.ts';
 import type { ClusterStepContext } from '../install/cluster/rollout.ts';
 import { awaitReports, waitForStatus } from '../runner/follow.ts';
-import { waitWhileProgressing, ProgressMonitor } from '../runner/work-watch.ts';
+import { waitWhileProgressing, ProgressMonitor } from '../runner/progress-monitor.ts';
 
 export interface ConfigurationStep {
   readonly isDone: (now: Configuration) => boolean;

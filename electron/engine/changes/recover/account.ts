@@ -1,5 +1,5 @@
 /** The account of the loss: what a recovery certainly keeps, what it may keep, and what nobody can know. Pure. */
-import type { DisplayOperation, DisplayValue } from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import type { DisplayOperation, DisplayValue } from '../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import {
   pluralize,
   formatDuration,

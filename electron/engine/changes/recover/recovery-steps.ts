@@ -25,7 +25,7 @@ import {
   startGeneration,
 } from '../generations/phases.ts';
 import { bumpSeedRevision } from '../generations/revision.ts';
-import { fenceOutdatedNode } from '../generations/stand-down.ts';
+import { fenceOutdatedNode } from '../generations/fence-outdated.ts';
 import { withVersions } from '../install/cluster/planning.ts';
 import {
   type ClusterStep,

@@ -13,7 +13,7 @@ import { listDataFolders } from '../data-folders/salvage-scripts.ts';
 import { abandonUnderLock, reseedPlanDefaults } from '../generations/stored-order.ts';
 import { mapHostsInParallel } from '../install/cluster/all-hosts.ts';
 import type { ClusterStep, ClusterStepContext, ProvisioningParts } from '../install/cluster/rollout.ts';
-import { staleRecordAdvice } from '../record/shared-record.ts';
+import { staleRecordAdvice } from '../cluster-record/shared-record.ts';
 import { previewOfPlan } from '../runner/admission.ts';
 import type { Change } from '../runner/change.ts';
 import { previewAgainAdvice } from '../runner/data-consent.ts';

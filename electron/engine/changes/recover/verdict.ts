@@ -10,7 +10,7 @@ import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { type Advice, advice, joinAdvice } from '../../state/failures/pure/advice.ts';
 import { generationOf, sharesPort } from '../../state/store/records.ts';
 import { settingLossWarnings } from '../install/cluster/new-settings.ts';
-import { logsDiffer, describeUnusedDisk } from '../install/plan/one-side.ts';
+import { logsDiffer, describeUnusedDisk } from '../install/plan/compatible-disks.ts';
 import { describeOtherRelease } from '../runner/downgrade.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { FoundNode } from './find-disks.ts';

@@ -12,7 +12,7 @@ import type { FailureError } from '../../state/failures/failure.ts';
 import type { Advice } from '../../state/failures/pure/advice.ts';
 import { generationOf, type StoredCluster, type StoredHost, type StoredMember } from '../../state/store/records.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { staleRecordAdvice } from '../record/shared-record.ts';
+import { staleRecordAdvice } from '../cluster-record/shared-record.ts';
 import { catchRefusal } from '../runner/admission.ts';
 import { refuseIfUnfinished, unfinishedChangeError } from '../runner/conflicts.ts';
 import { awaitReports } from '../runner/follow.ts';

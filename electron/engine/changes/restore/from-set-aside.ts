@@ -9,7 +9,7 @@ import { type RemoteReadOptions, connectToNodeHost, surveyFolder } from '../data
 import { type SurveyedDisk, nodeNameOf, salvagePlanOf, writeSalvagedSnapshot } from '../data-folders/salvage.ts';
 import { nextSeedPath } from '../generations/phases.ts';
 import type { ClusterContext } from '../install/host/context.ts';
-import { describeUnusedDisk } from '../install/plan/one-side.ts';
+import { describeUnusedDisk } from '../install/plan/compatible-disks.ts';
 import type { SalvagePlan } from '../install/plan/salvage-plan.ts';
 import { recoveryCandidatesOf } from '../recover/remains.ts';
 import { findSetAside } from './set-aside-data.ts';

@@ -1,7 +1,7 @@
 /** What a cluster holds before a restore. Each node is asked for what it knows, so no quorum is needed. */
 
 import { EtcdClient } from '../../hosts/etcd/client.ts';
-import type { MemberRoute } from '../../hosts/registry/client-ways.ts';
+import type { MemberRoute } from '../../hosts/registry/client-routes.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import { restoreImpactOn, type RestoreImpact, type RestoredContent } from '../backup/backup-keys.ts';
 import type { ClusterContext } from '../install/host/context.ts';

@@ -7,9 +7,9 @@ import { planChange } from '../runner/admission.ts';
 import { refuseConflict } from '../runner/conflicts.ts';
 import { beginChange } from '../runner/runner.ts';
 import { setAsideDeletion } from './delete-set-aside.ts';
-import { recordRestoreRun } from './moment/begun.ts';
-import { lastRehearsals } from './moment/last-rehearsals.ts';
-import type { PointInTimeRestores } from './moment/moments.ts';
+import { recordRestoreRun } from './point-in-time/unfinished.ts';
+import { lastRehearsals } from './point-in-time/last-rehearsals.ts';
+import type { PointInTimeRestores } from './point-in-time/restores.ts';
 import { restorePreviewOf, restoreChange } from './restore.ts';
 import { findSetAside } from './set-aside-data.ts';
 

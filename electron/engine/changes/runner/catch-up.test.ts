@@ -4,7 +4,7 @@ import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/
 import { type Change, nodeIdOf } from '../../monitoring/status/observed-under-test.ts';
 import { down, ScriptedCluster } from '../actions/cluster-under-test.ts';
 import { awaitCatchUp, type CatchUpTarget, requireCatchUp } from './catch-up.ts';
-import { ProgressMonitor } from './work-watch.ts';
+import { ProgressMonitor } from './progress-monitor.ts';
 
 const wanted = { clusterId: 'c-00000001', nodeId: nodeIdOf(2), head: 500, signal: new AbortController().signal };
 const at = (slot: number, more: Partial<NodeSample> = {}): Change => ({

@@ -8,7 +8,7 @@ import { timeoutsMs } from '../../state/failures/limits.ts';
 import { asNextStep, seeLogAdvice } from '../../state/failures/pure/advice.ts';
 import type { StepReport } from '../../state/operations/operations.ts';
 import { catchUpTargetSlot, isInSync, memberOf } from './follow.ts';
-import { waitWhileProgressing, describeNodeWork } from './work-watch.ts';
+import { waitWhileProgressing, describeNodeWork } from './progress-monitor.ts';
 
 /** The others go on meanwhile. After a longer round than this, the node must reach their new slot too. */
 const SHORT_ROUND_MS = 15_000;

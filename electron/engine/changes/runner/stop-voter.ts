@@ -24,7 +24,7 @@ import {
   type PlannedStop,
   staysWithoutQuorum,
 } from './stop-obstacles.ts';
-import { waitWhileProgressing, ProgressMonitor } from './work-watch.ts';
+import { waitWhileProgressing, ProgressMonitor } from './progress-monitor.ts';
 
 export type StopRequest = PlannedStop & { readonly signal: AbortSignal };
 

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TRIAL_PREFIX } from '../../../../cluster-node/shared/contract/clients/key-selection.ts';
 import { EtcdClient } from '../../hosts/etcd/client.ts';
-import type { ClientRoutes } from '../../hosts/registry/client-ways.ts';
+import type { ClientRoutes } from '../../hosts/registry/client-routes.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 

@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { DrillReport, ProbeMetrics } from '../../../contract/drills.ts';
 import type { AppProbe } from '../file/app-probes.ts';
-import { RECOVERY_TIMEOUT_MS } from '../file/moves.ts';
+import { RECOVERY_TIMEOUT_MS } from '../file/actions.ts';
 import { Ended } from '../file/verdict.ts';
 import { type AppProbeAnswer, AppProbeAnswerLog } from './answer-log.ts';
 

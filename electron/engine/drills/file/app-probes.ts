@@ -2,7 +2,7 @@
 import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DrillEntries } from './entries.ts';
 import type { ExpectationRule } from './expectations.ts';
-import { readShellCommand } from './own-fault.ts';
+import { readShellCommand } from './custom-fault.ts';
 
 export const MAX_PROBES = 20;
 export const DEFAULT_TIMEOUT_MS = 2000;

@@ -6,8 +6,8 @@ import { type AppProbe, probeExpectationOf, readProbes } from './app-probes.ts';
 import { DrillEntries } from './entries.ts';
 import { type ExpectationRule, readExpectations } from './expectations.ts';
 import { type DrillLoad, readLoad } from './load.ts';
-import type { DrillStep } from './moves.ts';
-import { abridgeCommand, readCustomCommand } from './own-fault.ts';
+import type { DrillStep } from './actions.ts';
+import { abridgeCommand, readCustomCommand } from './custom-fault.ts';
 import { DEFAULT_TIMING, type ClusterTiming } from './pace.ts';
 import { stepKinds } from './steps.ts';
 

@@ -10,7 +10,7 @@ import {
   matchKeyword,
   yamlSourceText,
   parseLenientYaml,
-} from '../../state/yaml/written.ts';
+} from '../../state/yaml/lenient-yaml.ts';
 import { type DurationRange, parseDuration } from './duration.ts';
 
 export const HOUR_MS = 3_600_000;

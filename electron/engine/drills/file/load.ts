@@ -2,7 +2,7 @@
 import { formatBytes, formatBytesApart } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { readSize } from '../../../contract/quantities.ts';
 import type { DrillEntries } from './entries.ts';
-import { RECOVERY_TIMEOUT_MS } from './moves.ts';
+import { RECOVERY_TIMEOUT_MS } from './actions.ts';
 
 export const MAX_LOAD_RATE = 5000;
 const MAX_VALUE_BYTES = 1 << 20;

@@ -7,7 +7,7 @@ import {
 } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import { inDefaultUnit, defaultUnitOf, faultFields } from '../../../shared/fault-forms.ts';
 import { parseDrill } from './drill-file.ts';
-import { DrillActionGenerator } from './moves.ts';
+import { DrillActionGenerator } from './actions.ts';
 
 const nodes = [1, 2, 3, 4, 5].map((slot) => ({
   nodeId: `n-0000000${slot}`,

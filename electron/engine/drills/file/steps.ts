@@ -24,11 +24,11 @@ import {
 } from '../../../shared/fault-forms.ts';
 import { namedPartition, type PartitionName, partitionNames } from '../../../shared/partitions.ts';
 import { targetRoles } from '../../../shared/targets.ts';
-import { matchKeyword } from '../../state/yaml/written.ts';
+import { matchKeyword } from '../../state/yaml/lenient-yaml.ts';
 import { randomDurationMs } from './duration.ts';
 import type { DrillEntries } from './entries.ts';
-import { type DrilledNode, drillEvents, type DrillStepContext, type DrillAction, type StepPlanner } from './moves.ts';
-import { readCustomFault } from './own-fault.ts';
+import { type DrilledNode, drillEvents, type DrillStepContext, type DrillAction, type StepPlanner } from './actions.ts';
+import { readCustomFault } from './custom-fault.ts';
 
 /** What may be written after a verb. */
 type Takes = Pick<DrillEntry, 'values' | 'names'>;

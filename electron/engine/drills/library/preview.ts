@@ -19,13 +19,13 @@ import {
 } from '../../monitoring/status/connectivity.ts';
 import { maintenanceCautions } from '../../monitoring/status/maintenance.ts';
 import { possiblyActiveFaults } from '../../monitoring/status/observed-cluster.ts';
-import { undoRemedies } from '../../monitoring/status/ways-back.ts';
+import { undoRemedies } from '../../monitoring/status/undo-remedies.ts';
 import { type Advice, advice, joinAdvice, objectionFields } from '../../state/failures/pure/advice.ts';
 import type { AppProbeRequest } from '../file/app-probes.ts';
 import type { Drill } from '../file/drill-file.ts';
 import { quotaShortfall } from '../file/load.ts';
-import { type DrilledCluster, type FleetHosts, type DrillActionOf, DrillActionGenerator } from '../file/moves.ts';
-import { equivalentFaultFor } from '../file/own-fault.ts';
+import { type DrilledCluster, type FleetHosts, type DrillActionOf, DrillActionGenerator } from '../file/actions.ts';
+import { equivalentFaultFor } from '../file/custom-fault.ts';
 import { drilledClusterOf } from '../run/running.ts';
 
 const TRIED_SEEDS = 32;

@@ -6,7 +6,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { DrillMetrics, DrillOutcome, CounterexampleCall } from '../../../contract/drills.ts';
 import type { EtcdClient } from '../../hosts/etcd/client.ts';
-import type { DrillActionOf } from '../file/moves.ts';
+import type { DrillActionOf } from '../file/actions.ts';
 import { putIfRevision } from './ask-key.ts';
 
 export const LOCK_LEASE_SECONDS = 2;

@@ -21,7 +21,7 @@ import { CALL_TIMEOUT_MS, callsDueEveryMs, kindOfRound, thinkMs } from './load.t
 import { LockClients } from './lock-clients.ts';
 import { ProbeLog } from './probe-log.ts';
 import { WatchClient } from './watch-client.ts';
-import { type WriterCursor, WriterRotation } from './writer-turns.ts';
+import { type WriterCursor, WriterRotation } from './writer-rotation.ts';
 
 const WRITER_TIMEOUTS = { callMs: CALL_TIMEOUT_MS, connectMs: CALL_TIMEOUT_MS };
 const READER_TIMEOUTS = { callMs: 30_000, connectMs: 5000 };

@@ -5,7 +5,7 @@
 import type { MembersChange } from '../../../contract/members.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import type { FleetStore } from '../../state/store/store.ts';
-import type { DrillActionOf } from '../file/moves.ts';
+import type { DrillActionOf } from '../file/actions.ts';
 import { Ended } from '../file/verdict.ts';
 import { type RunningDrill, waitUntil } from './running.ts';
 

@@ -8,7 +8,7 @@ import type { Operation } from '../../../contract/model.ts';
 import { clusterStepName } from '../../changes/actions/node-service.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import type { OperationRun, StepReport, StepResult } from '../../state/operations/operations.ts';
-import { DrillActionGenerator, RECOVERY_TIMEOUT_MS } from '../file/moves.ts';
+import { DrillActionGenerator, RECOVERY_TIMEOUT_MS } from '../file/actions.ts';
 import { Ended, drillVerdictOf } from '../file/verdict.ts';
 import { disksGuarantee } from '../report/disks.ts';
 import { checkApplication, healAndCheck, recoveryCheck } from './healing.ts';

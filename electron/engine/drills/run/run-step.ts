@@ -7,7 +7,7 @@ import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import { type Remedy } from '../../../contract/remedies.ts';
 import { noOpMessage, consequenceOf } from '../../changes/actions/consequence.ts';
 import { runFailover } from '../../changes/actions/hand-over.ts';
-import { VERIFY_STEP } from '../../changes/actions/prove-cut.ts';
+import { VERIFY_STEP } from '../../changes/actions/verify-partition.ts';
 import { runInDrill } from '../../changes/actions/steps.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import {
@@ -18,8 +18,8 @@ import {
   type DrillActionGenerator,
   NO_WRITES_MS,
   STEP_RETRY_MS,
-} from '../file/moves.ts';
-import { equivalentFaultFor } from '../file/own-fault.ts';
+} from '../file/actions.ts';
+import { equivalentFaultFor } from '../file/custom-fault.ts';
 import { Ended } from '../file/verdict.ts';
 import { LOCK_LEASE_SECONDS } from '../probe/lock-clients.ts';
 import { changeMembers } from './change-members.ts';

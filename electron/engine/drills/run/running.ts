@@ -9,13 +9,13 @@ import type { OperationRun, OperationManager, StepName } from '../../state/opera
 import type { FleetStore } from '../../state/store/store.ts';
 import type { ApplicationProber } from '../application/application.ts';
 import type { Drill } from '../file/drill-file.ts';
-import type { DrilledCluster } from '../file/moves.ts';
+import type { DrilledCluster } from '../file/actions.ts';
 import type { DrillProbe, ProbedNode } from '../probe/probe.ts';
-import type { ClusterMonitor } from './cluster-watch.ts';
-import type { DiskMonitor } from './disk-watch.ts';
+import type { ClusterMonitor } from './cluster-monitor.ts';
+import type { DiskMonitor } from './disk-monitor.ts';
 import type { DrillCaveats } from './doubts.ts';
 import type { ExternalHealDetector } from './foreign-heals.ts';
-import type { CustomFaults } from './own-faults.ts';
+import type { CustomFaults } from './custom-faults.ts';
 import type { SharedHosts } from './shared-hosts.ts';
 
 const POLL_INTERVAL_MS = 100;

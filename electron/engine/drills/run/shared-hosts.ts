@@ -10,7 +10,7 @@ import {
 } from '../../changes/maintenance/host-nodes.ts';
 import { type LockParts, MaintenanceLocks, type LockWaitOptions } from '../../changes/maintenance/maintenance-locks.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
-import { type DrillActionOf, RECOVERY_TIMEOUT_MS } from '../file/moves.ts';
+import { type DrillActionOf, RECOVERY_TIMEOUT_MS } from '../file/actions.ts';
 
 /** The step is tried again by itself. */
 const atOnce = (signal: AbortSignal): LockWaitOptions => ({ waitMs: 0, signal, report: { progress() {} } });

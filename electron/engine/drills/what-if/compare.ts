@@ -10,7 +10,7 @@ import {
   type WhatIfRequest,
 } from '../../../contract/what-if.ts';
 import { type Drill, parseDrill } from '../file/drill-file.ts';
-import { type DrillStep, NO_WRITES_MS } from '../file/moves.ts';
+import { type DrillStep, NO_WRITES_MS } from '../file/actions.ts';
 import { meanThinkMs } from '../file/pace.ts';
 import type { ClusterModel, SimulatorRequest } from '../library/simulator.ts';
 

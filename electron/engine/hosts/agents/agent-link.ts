@@ -4,7 +4,7 @@
  */
 
 import type { Readable, Writable } from 'node:stream';
-import { ProgressTimeout } from '../../../../cluster-node/shared/basics/patience.ts';
+import { ProgressTimeout } from '../../../../cluster-node/shared/basics/progress-timeout.ts';
 import type { CallError } from '../../../../cluster-node/shared/contract/calls/admin.ts';
 import {
   AGENT_PROTOCOL_VERSION,

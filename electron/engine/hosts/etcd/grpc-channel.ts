@@ -4,7 +4,7 @@
  * Any failure before the session is open is `notSent`.
  */
 import http2 from 'node:http2';
-import { ProgressTimeout } from '../../../../cluster-node/shared/basics/patience.ts';
+import { ProgressTimeout } from '../../../../cluster-node/shared/basics/progress-timeout.ts';
 import { FAIL_FAST_HEADER } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import { OPERATOR_HEADER, REASON_HEADER } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';

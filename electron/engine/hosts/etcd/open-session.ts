@@ -9,7 +9,7 @@ import http2 from 'node:http2';
 import { connect, isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
-import { ProgressTimeout } from '../../../../cluster-node/shared/basics/patience.ts';
+import { ProgressTimeout } from '../../../../cluster-node/shared/basics/progress-timeout.ts';
 import { EtcdCallError } from './call-error.ts';
 import { MAX_WINDOW_BYTES } from './receive-window.ts';
 

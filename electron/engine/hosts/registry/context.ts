@@ -8,12 +8,12 @@ import type { HostView } from '../../../contract/model.ts';
 import type { AuditLog } from '../../state/audit/audit.ts';
 import type { CertificateDates } from '../../state/certificates/certificate-dates.ts';
 import type { ClusterKeys } from '../../state/certificates/cluster-keys.ts';
-import type { CaStore } from '../../state/certificates/kept-cas.ts';
+import type { CaStore } from '../../state/certificates/ca-store.ts';
 import type { EngineResources } from '../../state/computer/resources.ts';
 import type { OperationManager } from '../../state/operations/operations.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 import type { AgentPool } from '../agents/agents.ts';
-import type { ClientRoutes } from './client-ways.ts';
+import type { ClientRoutes } from './client-routes.ts';
 import type { HostRegistry } from './hosts.ts';
 import type { HostPrivileges } from './privileges.ts';
 

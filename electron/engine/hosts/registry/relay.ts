@@ -4,7 +4,7 @@
  * every release.
  */
 import { Duplex, PassThrough } from 'node:stream';
-import { ProgressTimeout } from '../../../../cluster-node/shared/basics/patience.ts';
+import { ProgressTimeout } from '../../../../cluster-node/shared/basics/progress-timeout.ts';
 import { hostLayout, hostPaths, type InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { type ShellCommand, sh } from '../ssh/basics/shell-command.ts';

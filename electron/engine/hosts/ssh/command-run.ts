@@ -3,7 +3,7 @@
  * ended.
  */
 import type { Readable, Writable } from 'node:stream';
-import { ProgressTimeout } from '../../../../cluster-node/shared/basics/patience.ts';
+import { ProgressTimeout } from '../../../../cluster-node/shared/basics/progress-timeout.ts';
 import { formatBytes, formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { timeoutsMs } from '../../state/failures/limits.ts';
 import type { CommandExit, RunningCommand } from './basics/link.ts';

@@ -6,7 +6,7 @@
 import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import pLimit, { type LimitFunction } from 'p-limit';
-import { ProgressTimeout } from '../../../../cluster-node/shared/basics/patience.ts';
+import { ProgressTimeout } from '../../../../cluster-node/shared/basics/progress-timeout.ts';
 import { raceWithAbort } from '../../../shared/or-aborted.ts';
 import { Listeners } from '../../state/basics/listeners.ts';
 import { timeoutsMs } from '../../state/failures/limits.ts';

@@ -1,6 +1,6 @@
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { healthProblemOf } from '../../../../cluster-node/shared/judgement/trouble.ts';
+import { healthProblemOf } from '../../../../cluster-node/shared/judgement/health-problem.ts';
 import type { AuditEntry } from '../../../contract/audit.ts';
 import { BUNDLE_FORMAT, type IncidentBundle, MAX_PACKED_BYTES, readBundle } from '../../../contract/bundle.ts';
 import { facts, node } from '../causes/records-under-test.ts';

@@ -26,7 +26,7 @@ import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { gatherFacts } from '../causes/causes.ts';
 import { explainIncident } from '../causes/explain.ts';
 import { TRAILING_MARGIN_MS, BASELINE_PERIOD_MS } from '../causes/facts.ts';
-import { readPeriodActivity, MAX_SEARCHED_ACTIONS } from '../tracking/happenings.ts';
+import { readPeriodActivity, MAX_SEARCHED_ACTIONS } from '../tracking/period-activity.ts';
 import type { IncidentCallParts } from '../tracking/incident-calls.ts';
 import { periodJournal } from '../tracking/period-journal.ts';
 import { addressReplacer, machineNamesIn } from './pure/addresses.ts';

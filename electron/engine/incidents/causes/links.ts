@@ -6,7 +6,7 @@ import {
   isRefusal,
   LINK_PROBLEM_REPEAT_MS,
   type LinkProblem,
-} from '../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
+} from '../../../../cluster-node/shared/contract/cluster/link-problems.ts';
 import { LONG_PAUSE_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import { COMMON_NODE_RATIO, commonLinkNodes } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import type { Period } from '../../../contract/period.ts';

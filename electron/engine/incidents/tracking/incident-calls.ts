@@ -1,10 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { implement } from '@orpc/server';
-import { toJsonDiffs } from '../../../contract/changes.ts';
+import { toJsonDiffs } from '../../../contract/json-diff.ts';
 import { incidentCalls } from '../../../contract/incidents.ts';
 import type { HistoryGapFiller } from '../../monitoring/recordings/gap-filler.ts';
-import { readPeriodActivity, type IncidentParts } from './happenings.ts';
-import type { IncidentMonitor } from './incident-watch.ts';
+import { readPeriodActivity, type IncidentParts } from './period-activity.ts';
+import type { IncidentMonitor } from './incident-monitor.ts';
 import { addNote, removeNote } from './notes.ts';
 import { periodJournal } from './period-journal.ts';
 

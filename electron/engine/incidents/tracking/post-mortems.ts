@@ -24,7 +24,7 @@ import { metricFramesOf } from '../../monitoring/recordings/frames.ts';
 import { rowLayoutOf } from '../../monitoring/telemetry/rings/row-layout.ts';
 import { explainIncident } from '../causes/explain.ts';
 import { ANY_TIME_ZONE, withLocalTimes } from '../causes/words.ts';
-import type { IncidentParts } from './happenings.ts';
+import type { IncidentParts } from './period-activity.ts';
 
 const POST_MORTEM = 'postMortem';
 /** What each post-mortem rests on. These small documents are read at startup. */

@@ -12,7 +12,7 @@ import { median } from '../../../shared/statistics.ts';
 import { type NodeRecordSummary, summarizeFlightRecords } from '../../monitoring/recordings/surveys.ts';
 import { operationEndTime } from '../../state/audit/pure/cluster-log.ts';
 import { gatherFacts } from '../causes/causes.ts';
-import type { IncidentParts } from './happenings.ts';
+import type { IncidentParts } from './period-activity.ts';
 import { REPLAY_STEP_MS } from './pure/node-player.ts';
 import { graceDeadlinesOf } from './pure/planned.ts';
 import { replaySymptoms } from './pure/replay.ts';

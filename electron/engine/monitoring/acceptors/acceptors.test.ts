@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import type { StoredSlot } from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import type { StoredSlot } from '../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import type { HistoryQuery } from '../../../contract/history.ts';
 import type { StoredMember } from '../../state/store/records.ts';
 import type { NodeObservation } from '../status/observed-cluster.ts';

@@ -3,7 +3,7 @@
  * so one slow node does not delay the others. A member that does not answer is listed with the reason.
  */
 import type { AgentCall, AgentParams, AgentResult } from '../../../../cluster-node/shared/contract/calls/agent.ts';
-import type { SlotWindow } from '../../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import type { SlotWindow } from '../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HistoryBatch, HistoryQuery } from '../../../contract/history.ts';
 import type { Period } from '../../../contract/period.ts';

@@ -3,7 +3,7 @@ import { activeLimitsIn } from '../../../../cluster-node/shared/contract/clients
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { headlineOf, mainCauseOf, conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
 import { healthConditions, type HealthFinding } from '../../../../cluster-node/shared/judgement/judge.ts';
-import { healthProblemsOf } from '../../../../cluster-node/shared/judgement/trouble.ts';
+import { healthProblemsOf } from '../../../../cluster-node/shared/judgement/health-problem.ts';
 import { renewalRemedy } from '../../../contract/certificates.ts';
 import type { ClusterView } from '../../../contract/model.ts';
 import type { Remedy } from '../../../contract/remedies.ts';

@@ -17,7 +17,7 @@ import { isBlockingFailure } from './observed-cluster.ts';
 import { type RefusingNode, refusedDataAdvice } from './refused-data.ts';
 import { adviceOnError } from './system-errors.ts';
 import { describeUnfinishedReseed, unfinishedGeneration, unfinishedReseed } from './unfinished-order.ts';
-import { undoRemedies } from './ways-back.ts';
+import { undoRemedies } from './undo-remedies.ts';
 
 /** These say nothing against the host's power or network. */
 const LOGIN_FAILURES: ReadonlySet<string> = new Set<FailureKind>([

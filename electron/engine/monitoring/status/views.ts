@@ -34,7 +34,7 @@ import { currentDomainTolerance } from './survival.ts';
 import { unfinishedWorkOf } from './unfinished.ts';
 import { hasUnrecordedMembers, describeUnmanagedMembers } from './unmanaged.ts';
 import { healthVerdictOf } from './verdict.ts';
-import { recommendedStepOf } from './way-out.ts';
+import { recommendedStepOf } from './recommended-step.ts';
 
 /** A node is in sync if it lacks only the slots that were written within this time. */
 const IN_FLIGHT_SECONDS = 0.5;

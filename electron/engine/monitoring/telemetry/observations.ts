@@ -1,12 +1,12 @@
 /** The last observation of each host and node, and a way to wait for a certain one. */
-import { ProgressTimeout } from '../../../../cluster-node/shared/basics/patience.ts';
+import { ProgressTimeout } from '../../../../cluster-node/shared/basics/progress-timeout.ts';
 import type {
   BriefNodeSample,
   NodeSample,
   ServiceState,
 } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
-import { cpuProblems } from '../../../../cluster-node/shared/judgement/host-troubles.ts';
+import { cpuProblems } from '../../../../cluster-node/shared/judgement/host-problems.ts';
 import { raceWithAbort } from '../../../shared/or-aborted.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { Listeners } from '../../state/basics/listeners.ts';

@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeDurably } from '../computer/private-files.ts';
 import { certificateOf, type IntermediateIssuer, isSameRoot, rootOf } from './issuer.ts';
-import { type CaStore, parseIssuer } from './kept-cas.ts';
+import { type CaStore, parseIssuer } from './ca-store.ts';
 import { CA_PAIR_NAME, loadAuthorities, readTextIfExists } from './key-files.ts';
 import { ISSUER_FILE, type KeyRotation } from './key-rotation.ts';
 import { isMatchingKeyPair } from './validity.ts';

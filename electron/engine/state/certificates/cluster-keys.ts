@@ -24,7 +24,7 @@ import {
 import { OPERATOR_PAIR_NAME, renewClientFiles, replaceClientPair, USERS_FOLDER } from './client-files.ts';
 import { ClusterIssuers } from './cluster-issuers.ts';
 import type { IntermediateIssuer } from './issuer.ts';
-import type { CaStore } from './kept-cas.ts';
+import type { CaStore } from './ca-store.ts';
 import { CA_PAIR_NAME, loadAuthorities, loadKey, loadKeyPair, pairNamesIn, saveKeyPair } from './key-files.ts';
 import { updateKeyMetadata, readKeyMetadata } from './key-notes.ts';
 import { canRevertRotation, KeyRotation, type CaRotation } from './key-rotation.ts';

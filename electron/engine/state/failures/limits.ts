@@ -1,4 +1,4 @@
-/** How long the engine waits without any progress, in milliseconds. `cluster-node/shared/basics/patience.ts` counts that time. */
+/** How long the engine waits without any progress, in milliseconds. `cluster-node/shared/basics/progress-timeout.ts` counts that time. */
 export const timeoutsMs = {
   /** For the next sample of each host, which comes once a second. */
   nextSample: 1500,

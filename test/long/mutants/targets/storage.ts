@@ -5,7 +5,7 @@ export const storage: Target = {
   tests: [
     'cluster-node/storage/**/*.test.ts',
     'cluster-node/main/{exits,power-cut}.test.ts',
-    'cluster-node/programs/inspect/beside-the-log.test.ts',
+    'cluster-node/programs/inspect/auxiliary-files.test.ts',
     'cluster-node/programs/inspect/salvage/*.test.ts',
     'cluster-node/server/admin/node-faults.test.ts',
     'cluster-node/server/members/known-disks.test.ts',

@@ -7,7 +7,7 @@ import {
   type AuditLogLocation,
   readAuditLog,
   stateOfLog,
-} from '../../../../electron/engine/changes/record/audit-script.ts';
+} from '../../../../electron/engine/changes/cluster-record/audit-script.ts';
 import { MAX_LOG_BYTES } from '../../../../electron/engine/state/audit/pure/cluster-log.ts';
 import { exclusive, type ScriptRun } from './script-run.ts';
 

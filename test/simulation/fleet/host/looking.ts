@@ -8,7 +8,7 @@ import {
 import { FORMER_SUPERBLOCK } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { type DataOwner, parseOwnerJson } from '../../../../cluster-node/shared/formats/superblock-format.ts';
 import { findClusters } from '../../../../electron/engine/changes/adoption/found-on-host.ts';
-import { captureHost } from '../../../../electron/engine/changes/install/host/capture.ts';
+import { captureHost } from '../../../../electron/engine/changes/install/host/baseline.ts';
 import { type ObserveRequest, observeHost } from '../../../../electron/engine/changes/install/host/observe-script.ts';
 import type { ObservedEntry, ObservedService } from '../../../../electron/engine/changes/install/plan/observed-host.ts';
 import type { HostResource } from '../../../../electron/engine/changes/install/plan/resources.ts';

@@ -4,9 +4,9 @@ import {
   type HostRecordReply,
   type LockAndRecord,
   readRecord,
-} from '../../../../electron/engine/changes/record/ask-host.ts';
-import type { RecordLocation } from '../../../../electron/engine/changes/record/host-scripts.ts';
-import { parseLockOwner } from '../../../../electron/engine/changes/record/lock-file.ts';
+} from '../../../../electron/engine/changes/cluster-record/ask-host.ts';
+import type { RecordLocation } from '../../../../electron/engine/changes/cluster-record/host-scripts.ts';
+import { parseLockOwner } from '../../../../electron/engine/changes/cluster-record/lock-file.ts';
 import { parentOf } from './files.ts';
 import { exclusive, inTheWay, type ScriptRun } from './script-run.ts';
 

@@ -2,7 +2,7 @@
 import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { SET_ASIDE_PREFIX, setAsideFolder } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { METADATA_SUFFIX, parseBackupMetadata } from '../../../../cluster-node/shared/contract/services/backups.ts';
-import { segmentFolderOf } from '../../../../cluster-node/shared/contract/services/pieces.ts';
+import { segmentFolderOf } from '../../../../cluster-node/shared/contract/services/segments.ts';
 import { FILE_END_MARKER, partHeader } from '../../../../cluster-node/shared/formats/file-stream.ts';
 import {
   backupJob,
@@ -19,7 +19,7 @@ import {
   snapshotRevisions,
   surveyData,
 } from '../../../../electron/engine/changes/data-folders/salvage-scripts.ts';
-import { checkFolderAccess } from '../../../../electron/engine/changes/install/host/closed-folder.ts';
+import { checkFolderAccess } from '../../../../electron/engine/changes/install/host/folder-access.ts';
 import { applySteps } from '../../../../electron/engine/changes/install/host/step-script.ts';
 import { rebootOnce, runCommand } from '../../../../electron/engine/changes/maintenance/reboot-host.ts';
 import { probeDisks } from '../../../../electron/engine/changes/members/check-in-place.ts';

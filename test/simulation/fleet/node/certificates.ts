@@ -10,7 +10,7 @@ import {
   TRUST_FILE,
 } from '../../../../cluster-node/shared/contract/cluster/trust.ts';
 import { parseCertificates } from '../../../../cluster-node/server/net/current-tls.ts';
-import { CertificateError, KeyUnreadableError } from '../../../../cluster-node/server/birth/node-certificates.ts';
+import { CertificateError, KeyUnreadableError } from '../../../../cluster-node/server/startup/node-certificates.ts';
 import type { Installed } from './data-folder.ts';
 import { textAt } from './machine.ts';
 

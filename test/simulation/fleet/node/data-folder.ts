@@ -20,12 +20,12 @@ import {
 import { SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { KeyValueMachine } from '../../../../cluster-node/kv/machine.ts';
 import type { RecoveredState } from '../../../../cluster-node/paxos/interface.ts';
-import { ConfigError } from '../../../../cluster-node/server/birth/load-config.ts';
-import { assertSeedApplied } from '../../../../cluster-node/server/birth/seed.ts';
-import { prepareSeedMachine, leaveSlotZero } from '../../../../cluster-node/server/birth/seed-content.ts';
+import { ConfigError } from '../../../../cluster-node/server/startup/load-config.ts';
+import { assertSeedApplied } from '../../../../cluster-node/server/startup/seed.ts';
+import { prepareSeedMachine, leaveSlotZero } from '../../../../cluster-node/server/startup/seed-content.ts';
 import { configurationAfter } from '../../../../cluster-node/server/members/membership.ts';
 import type { InstalledState } from '../../../../cluster-node/server/state/snapshots.ts';
-import { type FirstStartRecord, checkFirstStart } from '../../../../cluster-node/storage/birth.ts';
+import { type FirstStartRecord, checkFirstStart } from '../../../../cluster-node/storage/first-start.ts';
 import { DataDamagedError } from '../../../../cluster-node/storage/errors.ts';
 import { SYNC_MARK_FILE } from '../../../../cluster-node/storage/log/commands.ts';
 import { checkIdentity, STORAGE_FORMAT, type Superblock } from '../../../../cluster-node/storage/superblock.ts';

@@ -9,7 +9,7 @@ import { nodeLayout } from '../../../../cluster-node/shared/contract/host/host-l
 import { listenAddressesOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import type { BriefNodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { CertificateError } from '../../../../cluster-node/server/birth/node-certificates.ts';
+import { CertificateError } from '../../../../cluster-node/server/startup/node-certificates.ts';
 import { StallDetector } from '../../../../cluster-node/server/clients/stall.ts';
 import { briefNodeSample } from '../../../../cluster-node/server/telemetry/sample.ts';
 import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';

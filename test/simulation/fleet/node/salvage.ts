@@ -21,7 +21,7 @@ import { snapshotRevisionIn } from '../../../../cluster-node/shared/contract/clu
 import { encodeEntries } from '../../../../cluster-node/programs/inspect/salvage/entries.ts';
 import { KeyValueMachine } from '../../../../cluster-node/kv/machine.ts';
 import { toDisplayValue } from '../../../../cluster-node/server/admin/shown-value.ts';
-import { prepareSeedMachine, leaveSlotZero } from '../../../../cluster-node/server/birth/seed-content.ts';
+import { prepareSeedMachine, leaveSlotZero } from '../../../../cluster-node/server/startup/seed-content.ts';
 import { readSafeInteger } from '../../../../cluster-node/storage/safe-integer.ts';
 import type { Superblock } from '../../../../cluster-node/storage/superblock.ts';
 import { caughtUpTimes } from './caught-up.ts';

@@ -2,8 +2,8 @@
 import { type ExitReason, nodeExitCodes } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import type { NodePaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
-import { ConfigError } from '../../../../cluster-node/server/birth/load-config.ts';
-import { CertificateError, KeyUnreadableError } from '../../../../cluster-node/server/birth/node-certificates.ts';
+import { ConfigError } from '../../../../cluster-node/server/startup/load-config.ts';
+import { CertificateError, KeyUnreadableError } from '../../../../cluster-node/server/startup/node-certificates.ts';
 import { DataDamagedError, DataMismatchError } from '../../../../cluster-node/storage/errors.ts';
 import { SupersededError } from '../../../../cluster-node/storage/superseded.ts';
 import { decideRestart, defaultRestartPolicy } from '../../../../cluster-node/programs/supervisor/restart-policy.ts';

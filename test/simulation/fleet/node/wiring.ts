@@ -13,10 +13,10 @@ import { membersInConfig } from '../../../../cluster-node/shared/contract/cluste
 import {
   LOCK_REPLY_TIMEOUT_MS,
   MaintenanceLockManager,
-} from '../../../../cluster-node/programs/maintenance/turn-keeper.ts';
-import { MaintenanceLockFile } from '../../../../cluster-node/programs/maintenance/turn-note.ts';
+} from '../../../../cluster-node/programs/maintenance/lock-manager.ts';
+import { MaintenanceLockFile } from '../../../../cluster-node/programs/maintenance/lock-file.ts';
 import type { CoreEvent, CoreInput } from '../../../../cluster-node/paxos/interface.ts';
-import { createCore } from '../../../../cluster-node/server/birth/create-core.ts';
+import { createCore } from '../../../../cluster-node/server/startup/create-core.ts';
 import { ClientPort } from '../../../../cluster-node/server/clients/client-port.ts';
 import { PendingCalls } from '../../../../cluster-node/server/clients/pending.ts';
 import { Alarms } from '../../../../cluster-node/server/events/alarms.ts';
@@ -28,8 +28,8 @@ import { LeaderPlacement } from '../../../../cluster-node/server/members/leader-
 import { MemberChanges } from '../../../../cluster-node/server/members/member-changes.ts';
 import { NodeMembership } from '../../../../cluster-node/server/members/membership.ts';
 import { Reconfigurer } from '../../../../cluster-node/server/members/reconfiguring.ts';
-import { StateManager } from '../../../../cluster-node/server/state/state-keeper.ts';
-import { MemoryMonitor } from '../../../../cluster-node/server/telemetry/memory-watch.ts';
+import { StateManager } from '../../../../cluster-node/server/state/state-manager.ts';
+import { MemoryMonitor } from '../../../../cluster-node/server/telemetry/memory-monitor.ts';
 import { NodeMeters } from '../../../../cluster-node/server/telemetry/sample.ts';
 import type { Scheduler } from '../../../../cluster-node/programs/simulator/scheduler.ts';
 import type { Tls } from './certificates.ts';

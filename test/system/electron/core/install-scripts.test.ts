@@ -29,7 +29,7 @@ import { desiredInput, nodeId } from '../../../../electron/engine/changes/instal
 import { parseObserved } from '../../../../electron/engine/changes/install/plan/observed-host.ts';
 import { findInstallObstacle } from '../../../../electron/engine/changes/install/plan/obstacles.ts';
 import type { HostResource } from '../../../../electron/engine/changes/install/plan/resources.ts';
-import { sha256 } from '../../../../electron/engine/changes/install/host/look.ts';
+import { sha256 } from '../../../../electron/engine/changes/install/host/inspect-host.ts';
 import { observeScript } from '../../../../electron/engine/changes/install/host/observe-script.ts';
 import {
   isScriptedStep,

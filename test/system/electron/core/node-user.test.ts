@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { FORMER_SUPERBLOCK } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import { dataDirOn, setAsideFolder } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { fenceData, stopGeneration, rollBackData } from '../../../../electron/engine/changes/generations/fence.ts';
-import { sha256 } from '../../../../electron/engine/changes/install/host/look.ts';
+import { sha256 } from '../../../../electron/engine/changes/install/host/inspect-host.ts';
 import { applySteps } from '../../../../electron/engine/changes/install/host/step-script.ts';
 import { seedPath } from '../../../../electron/engine/changes/install/plan/desired.ts';
 import type { HostResource } from '../../../../electron/engine/changes/install/plan/resources.ts';

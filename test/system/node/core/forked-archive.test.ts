@@ -7,7 +7,7 @@ import { listSegments } from '../../../../cluster-node/services/backups/read-man
 import { listValidBackups } from '../../../../cluster-node/services/backups/store.ts';
 import { serializeDuties } from '../../../../cluster-node/shared/contract/services/duties.ts';
 import { restorableRangesOf } from '../../../../cluster-node/shared/contract/services/periods.ts';
-import { parseSegmentListing } from '../../../../cluster-node/shared/formats/piece-listing.ts';
+import { parseSegmentListing } from '../../../../cluster-node/shared/formats/segment-listing.ts';
 import { createTestCluster } from '../../../fixtures/test-cluster.ts';
 import { until } from '../../../fixtures/until.ts';
 

@@ -19,9 +19,9 @@ import {
   surveyData,
 } from '../../../../electron/engine/changes/data-folders/salvage-scripts.ts';
 import { fenceData, stopGeneration, rollBackData } from '../../../../electron/engine/changes/generations/fence.ts';
-import { captureHost } from '../../../../electron/engine/changes/install/host/capture.ts';
+import { captureHost } from '../../../../electron/engine/changes/install/host/baseline.ts';
 import { LOCK_LOST_EXIT_CODE } from '../../../../electron/engine/changes/install/host/lock-fence.ts';
-import { sha256 } from '../../../../electron/engine/changes/install/host/look.ts';
+import { sha256 } from '../../../../electron/engine/changes/install/host/inspect-host.ts';
 import { observeHost } from '../../../../electron/engine/changes/install/host/observe-script.ts';
 import { applySteps, FOREIGN_FILE_EXIT_CODE } from '../../../../electron/engine/changes/install/host/step-script.ts';
 import type { HostStep } from '../../../../electron/engine/changes/install/plan/host-plan.ts';
@@ -35,14 +35,18 @@ import {
   removeEmptyFolders,
   TARGET_EXISTS_EXIT_CODE,
 } from '../../../../electron/engine/changes/members/move-scripts.ts';
-import { changeRecord, type RecordChange, readRecord } from '../../../../electron/engine/changes/record/ask-host.ts';
+import {
+  changeRecord,
+  type RecordChange,
+  readRecord,
+} from '../../../../electron/engine/changes/cluster-record/ask-host.ts';
 import {
   changeAuditLog,
   type AuditLogChange,
   readAuditLog,
   stateOfLog,
-} from '../../../../electron/engine/changes/record/audit-script.ts';
-import { lockFileLines } from '../../../../electron/engine/changes/record/lock-file.ts';
+} from '../../../../electron/engine/changes/cluster-record/audit-script.ts';
+import { lockFileLines } from '../../../../electron/engine/changes/cluster-record/lock-file.ts';
 import { listSetAside, removeSetAside } from '../../../../electron/engine/changes/restore/set-aside-data.ts';
 import { pingHost, hasFolder } from '../../../../electron/engine/hosts/port/probes.ts';
 import { sshSession } from '../../../../electron/engine/hosts/port/ssh-transport.ts';

@@ -7,7 +7,7 @@ import { plural } from '../../../../../cluster-node/shared/contract/common/wordi
 import { type ChangeList, NO_MATCH_MESSAGE } from '../../../../../electron/contract/change-list.ts';
 import type { ClusterView } from '../../../../../electron/contract/model.ts';
 import type { Period } from '../../../../../electron/contract/period.ts';
-import { openClusterDialog } from '../../../../actions/requests.ts';
+import { openClusterDialog } from '../../../../dialogs/requests.ts';
 import { goToQuery, useRouteQuery } from '../../../../route/router.ts';
 import { calls } from '../../../../state/calls.ts';
 import { toEngineTime } from '../../../../state/clock.ts';
@@ -23,7 +23,7 @@ import { keyProblem } from '../key-problem.ts';
 import { type DataSource, SourceNotices } from '../no-majority.tsx';
 import { PaneFooter } from '../panes.tsx';
 import { refetchKeyData } from '../read-again.ts';
-import { useDebounced } from '../use-settled.ts';
+import { useDebounced } from '../use-debounced.ts';
 import { ActivityChart, bucketMsOf } from './activity-chart.tsx';
 import { ChangeSentence, ChangeTable } from './change-table.tsx';
 import { ChangesBar } from './changes-bar.tsx';

@@ -14,11 +14,11 @@ import {
   type UndoProgress,
 } from '../../../../../electron/contract/key-undo.ts';
 import type { Failure } from '../../../../../electron/contract/model.ts';
-import { ChangeDialog, type ChangedCluster } from '../../../../actions/change-dialog.tsx';
+import { ChangeDialog, type ChangedCluster } from '../../../../dialogs/change-dialog.tsx';
 import { calls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
-import { MessageList } from '../../../../ui/sentences.tsx';
+import { MessageList } from '../../../../ui/message-list.tsx';
 import { ArchiveStatus, useArchive } from '../archive.tsx';
 import { KeyGroups } from '../key-groups.tsx';
 import { useBatches } from '../use-batches.ts';

@@ -1,12 +1,12 @@
 import { useRef, useState } from 'react';
 import { plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { exportParts } from '../../../../../electron/shared/key-transfer.ts';
-import { ChangeDialog, type ChangedCluster } from '../../../../actions/change-dialog.tsx';
+import { ChangeDialog, type ChangedCluster } from '../../../../dialogs/change-dialog.tsx';
 import { calls } from '../../../../state/calls.ts';
 import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { TextField } from '../../../../ui/field.tsx';
 import { saveFile } from '../../../../ui/save-file.ts';
-import { MessageList } from '../../../../ui/sentences.tsx';
+import { MessageList } from '../../../../ui/message-list.tsx';
 import { useForm } from '../../../../ui/use-form.ts';
 import { formatCount } from '../../../../words/format.ts';
 import { useArchive } from '../archive.tsx';

@@ -11,7 +11,7 @@ import {
   previewImport,
   runImport,
 } from '../../../../../electron/shared/key-transfer.ts';
-import { ChangeDialog, type ChangedCluster } from '../../../../actions/change-dialog.tsx';
+import { ChangeDialog, type ChangedCluster } from '../../../../dialogs/change-dialog.tsx';
 import { calls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
 import { CheckField } from '../../../../ui/check-field.tsx';

@@ -16,7 +16,7 @@ import { formatCount } from '../../../../words/format.ts';
 import type { DataSource } from '../no-majority.tsx';
 import { PropertyList, NothingSelected, ListDetailPanes, KeyRowName } from '../panes.tsx';
 import { refetchEvery } from '../read-again.ts';
-import { useDebounced } from '../use-settled.ts';
+import { useDebounced } from '../use-debounced.ts';
 import { RevokeClientLeasesDialog } from './revoke-by-dialog.tsx';
 import { RevokeDialog } from './revoke-dialog.tsx';
 import { LEASE_REFRESH_MS, formatSeconds, TimeLeft } from './time-left.tsx';

@@ -15,7 +15,7 @@ import { formatCount } from '../../../../words/format.ts';
 import type { DataSource } from '../no-majority.tsx';
 import { NothingSelected, ListDetailPanes, KeyRowName } from '../panes.tsx';
 import { refetchEvery } from '../read-again.ts';
-import { useDebounced } from '../use-settled.ts';
+import { useDebounced } from '../use-debounced.ts';
 import { RevokeDialog } from './revoke-dialog.tsx';
 import { LEASE_REFRESH_MS, TimeLeft } from './time-left.tsx';
 import { useSelectedRow, PagedList } from './window-list.tsx';

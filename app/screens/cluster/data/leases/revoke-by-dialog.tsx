@@ -1,9 +1,9 @@
 import { plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { type RevocationProgress, runRevocation } from '../../../../../electron/contract/client-leases.ts';
-import { ChangeDialog, type ChangedCluster } from '../../../../actions/change-dialog.tsx';
-import { OrderedSteps } from '../../../../actions/in-order.tsx';
+import { ChangeDialog, type ChangedCluster } from '../../../../dialogs/change-dialog.tsx';
+import { OrderedSteps } from '../../../../dialogs/ordered-steps.tsx';
 import { calls } from '../../../../state/calls.ts';
-import { MessageList } from '../../../../ui/sentences.tsx';
+import { MessageList } from '../../../../ui/message-list.tsx';
 import { useBatches } from '../use-batches.ts';
 import { DeletedKeys } from './revoke-dialog.tsx';
 

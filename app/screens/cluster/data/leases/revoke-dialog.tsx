@@ -1,7 +1,7 @@
-import { type ChangedCluster, ChangeDialog } from '../../../../actions/change-dialog.tsx';
-import { OrderedSteps } from '../../../../actions/in-order.tsx';
+import { type ChangedCluster, ChangeDialog } from '../../../../dialogs/change-dialog.tsx';
+import { OrderedSteps } from '../../../../dialogs/ordered-steps.tsx';
 import { calls } from '../../../../state/calls.ts';
-import { MessageList } from '../../../../ui/sentences.tsx';
+import { MessageList } from '../../../../ui/message-list.tsx';
 import { formatCount } from '../../../../words/format.ts';
 import { KeyRowName } from '../panes.tsx';
 import { refetchKeyData } from '../read-again.ts';

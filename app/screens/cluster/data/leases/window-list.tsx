@@ -11,7 +11,7 @@ import { keyProblem } from '../key-problem.ts';
 import { type DataSource, SourceNotices } from '../no-majority.tsx';
 import { PaneFooter } from '../panes.tsx';
 import { refetchEvery } from '../read-again.ts';
-import { useDebounced } from '../use-settled.ts';
+import { useDebounced } from '../use-debounced.ts';
 import { VirtualList } from '../virtual-list.tsx';
 import { LEASE_REFRESH_MS } from './time-left.tsx';
 

@@ -1,9 +1,9 @@
 import type { KeyVersion } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { leaseWarnings } from '../../../../../electron/contract/key-history.ts';
-import { type ChangedCluster, ChangeDialog } from '../../../../actions/change-dialog.tsx';
+import { type ChangedCluster, ChangeDialog } from '../../../../dialogs/change-dialog.tsx';
 import { calls } from '../../../../state/calls.ts';
 import { Button } from '../../../../ui/button.tsx';
-import { MessageList } from '../../../../ui/sentences.tsx';
+import { MessageList } from '../../../../ui/message-list.tsx';
 import { formatCount } from '../../../../words/format.ts';
 import { keyChangeDialogProps, refetchKeyData } from '../read-again.ts';
 import { VersionDiff } from './difference.tsx';

@@ -26,7 +26,7 @@ import type { ConsequenceDraft } from '../draft.ts';
 import { whyCannotInject } from '../holders.ts';
 import { describeFaultExpiry } from '../inject.ts';
 import { noSuchNode, refusedDraft, hostCommandPreview, unreachableRefusals } from '../on-node.ts';
-import { formFaultDefaults, injectAndVerify } from './prove-bite.ts';
+import { formFaultDefaults, injectAndVerify } from './verify-fault.ts';
 import {
   trafficFaultDescription,
   hasRoot,

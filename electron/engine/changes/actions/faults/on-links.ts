@@ -22,7 +22,7 @@ import type { ConsequenceDraft } from '../draft.ts';
 import { faultHoldersOf, whyCannotInject } from '../holders.ts';
 import { describeFaultExpiry } from '../inject.ts';
 import { electionMs, refusedDraft, hostCommandPreview } from '../on-node.ts';
-import { formFaultDefaults, injectAndVerify } from './prove-bite.ts';
+import { formFaultDefaults, injectAndVerify } from './verify-fault.ts';
 
 type Kind = Exclude<Extract<Fault, { links: unknown }>['kind'], 'partition' | FaultKindInLayer<'kernel'>>;
 type Order = ActionOf<Kind>;

@@ -30,8 +30,8 @@ import {
   hostCommandPreview,
   unreachableRefusals,
 } from '../on-node.ts';
-import { VERIFY_STEP } from '../prove-cut.ts';
-import { formFaultDefaults, verifyFaultEffect } from './prove-bite.ts';
+import { VERIFY_STEP } from '../verify-partition.ts';
+import { formFaultDefaults, verifyFaultEffect } from './verify-fault.ts';
 
 type Kind = Exclude<Fault, { links: unknown } | { clients: unknown } | { kind: 'pause' }>['kind'];
 type Order = ActionOf<Kind>;

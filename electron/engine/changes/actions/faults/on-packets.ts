@@ -22,7 +22,7 @@ import type { FaultPort } from '../fault-port.ts';
 import { describeFaultExpiry } from '../inject.ts';
 import { electionMs, refusedDraft, hostCommandPreview } from '../on-node.ts';
 import { validateLinks } from './on-links.ts';
-import { formFaultDefaults, injectAndVerify } from './prove-bite.ts';
+import { formFaultDefaults, injectAndVerify } from './verify-fault.ts';
 import {
   trafficFaultDescription,
   hasRoot,

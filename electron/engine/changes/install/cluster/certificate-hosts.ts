@@ -14,7 +14,7 @@ import type { OperationRun, StepResult } from '../../../state/operations/operati
 import { memberOf } from '../../runner/follow.ts';
 import { stoppedOnPurpose } from '../../runner/stopped-nodes.ts';
 import { HostApply, stepName } from '../host/host-apply.ts';
-import { sha256 } from '../host/look.ts';
+import { sha256 } from '../host/inspect-host.ts';
 import { certificateResources } from '../plan/desired.ts';
 import { mapHostsInParallel } from './all-hosts.ts';
 import { deliverFiles, type FileLoadResult, type NodeOnHost, onEachHost, type FileRecipients } from './node-files.ts';

@@ -19,7 +19,7 @@ import { catchRefusal } from '../../runner/admission.ts';
 import type { ChangePlan } from '../../runner/change.ts';
 import { mapStepErrors } from '../../runner/outcomes.ts';
 import type { ClusterContext } from '../host/context.ts';
-import { sha256 } from '../host/look.ts';
+import { sha256 } from '../host/inspect-host.ts';
 import { dutiesResources } from '../plan/desired.ts';
 import {
   deliverFiles,

@@ -5,7 +5,7 @@ import { clientCasIn, describeClientCas } from '../../../state/certificates/clie
 import type { ClusterKeys } from '../../../state/certificates/cluster-keys.ts';
 import { checkGoCompatibility } from '../../../state/certificates/go-rules.ts';
 import { isoDayOf, type IntermediateIssuer, issuerViewOf, whyCannotSign } from '../../../state/certificates/issuer.ts';
-import type { CaStore } from '../../../state/certificates/kept-cas.ts';
+import type { CaStore } from '../../../state/certificates/ca-store.ts';
 import { namesForClients } from '../../../state/certificates/names.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
 import { type Advice, failureAsAdvice } from '../../../state/failures/pure/advice.ts';

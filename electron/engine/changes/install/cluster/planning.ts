@@ -43,11 +43,11 @@ import {
 import { awaitReports } from '../../runner/follow.ts';
 import type { ClusterContext } from '../host/context.ts';
 import type { DesiredHost } from '../host/desired-host.ts';
-import { type InspectedHost, inspectHost, sha256 } from '../host/look.ts';
+import { type InspectedHost, inspectHost, sha256 } from '../host/inspect-host.ts';
 import { plannedHost } from '../host/planned-host.ts';
 import { canonicalJson } from '../plan/canonical-json.ts';
 import { type PreliminaryPlan, planCluster } from '../plan/cluster-plan.ts';
-import { wipedHostsRefusal, describeReinstalledHosts } from '../plan/emptied-hosts.ts';
+import { wipedHostsRefusal, describeReinstalledHosts } from '../plan/wiped-hosts.ts';
 import { firewallHints } from '../plan/firewall.ts';
 import { objectionsToHost } from '../plan/fitness.ts';
 import { targetOfStep } from '../plan/host-plan.ts';

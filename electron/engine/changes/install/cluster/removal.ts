@@ -9,7 +9,7 @@ import { forgetKnownRecord } from '../../../state/store/known-records.ts';
 import { planChange } from '../../runner/admission.ts';
 import type { Change, ReadOnlyContext } from '../../runner/change.ts';
 import { REPLACES_DATA } from '../../runner/conflicts.ts';
-import { compareWithBaseline, deleteHostBaseline } from '../host/capture.ts';
+import { compareWithBaseline, deleteHostBaseline } from '../host/baseline.ts';
 import type { ClusterContext } from '../host/context.ts';
 import type { DesiredHost } from '../host/desired-host.ts';
 import { HostApply, hostStepsOf } from '../host/host-apply.ts';

@@ -20,7 +20,7 @@ import { consentOf, needsEveryVoter } from '../../runner/consent.ts';
 import { waitForStatus, catchUpTargetSlot, memberOf } from '../../runner/follow.ts';
 import { canSpareNode, healFirstAdvice, staysWithoutQuorum } from '../../runner/stop-obstacles.ts';
 import { checkStop, type StopRequest, stopVoter } from '../../runner/stop-voter.ts';
-import { waitWhileProgressing } from '../../runner/work-watch.ts';
+import { waitWhileProgressing } from '../../runner/progress-monitor.ts';
 
 /** Number of unexpected changes of leader before the operation fails. */
 const HAND_OVERS = 10;

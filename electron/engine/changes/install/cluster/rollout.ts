@@ -2,7 +2,7 @@
 
 import type { StepName } from '../../../state/operations/operations.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../../state/store/records.ts';
-import type { ClusterClaim } from '../../record/claim.ts';
+import type { ClusterClaim } from '../../cluster-record/claim.ts';
 import {
   type ClaimContext,
   type ClaimRequest,

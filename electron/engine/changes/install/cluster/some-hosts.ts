@@ -2,7 +2,7 @@
 import type { NodeReader } from '../../../monitoring/live/node-port.ts';
 import { type ClusterStatus, isServing } from '../../../monitoring/status/cluster-status.ts';
 import { timeoutsMs } from '../../../state/failures/limits.ts';
-import { waitWhileProgressing } from '../../runner/work-watch.ts';
+import { waitWhileProgressing } from '../../runner/progress-monitor.ts';
 
 /** True if every working node refuses puts for its quota. A new quota takes effect with a restart. */
 export function isAboveQuota({ members, working }: ClusterStatus): boolean {

@@ -1,5 +1,5 @@
 /** Waits until a host's agent answers. */
-import { ProgressTimeout } from '../../../../../cluster-node/shared/basics/patience.ts';
+import { ProgressTimeout } from '../../../../../cluster-node/shared/basics/progress-timeout.ts';
 import type { AgentState } from '../../../hosts/agents/agent-session.ts';
 import type { AgentPool } from '../../../hosts/agents/agents.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';

@@ -5,7 +5,7 @@ import type { LiveContext } from '../../../monitoring/live/context.ts';
 import type { NodePort } from '../../../monitoring/live/node-port.ts';
 import type { ReadOnlyContext } from '../../runner/change.ts';
 import type { SeedSnapshots } from './seeds.ts';
-import type { ProgramUploader } from './shipped-files.ts';
+import type { ProgramUploader } from './program-uploader.ts';
 
 /** For previews, and for everything else that only looks at a cluster's hosts. */
 export interface ClusterContext extends ReadOnlyContext<LiveContext> {

@@ -24,7 +24,7 @@ import { waitForAgentReady } from './agent-ready.ts';
 import type { ApplyContext } from './context.ts';
 import type { DesiredHost } from './desired-host.ts';
 import type { LockFence } from './lock-fence.ts';
-import { type InspectedHost, inspectHost, replanHost, rememberDigest } from './look.ts';
+import { type InspectedHost, inspectHost, replanHost, rememberDigest } from './inspect-host.ts';
 import { scriptFailure } from './script-failure.ts';
 import { applySteps, isScriptedStep } from './step-script.ts';
 

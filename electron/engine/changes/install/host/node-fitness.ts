@@ -16,7 +16,7 @@ import { judgeHostFitness, NEEDED_FOR_DATA_BYTES, NEEDED_FREE_BYTES } from '../p
 import type { HostStep } from '../plan/host-plan.ts';
 import { lifetimeFinding } from '../plan/lifetime-fitness.ts';
 import { metricsPortProblem } from '../plan/metrics-port.ts';
-import { folderAccessFinding } from './closed-folder.ts';
+import { folderAccessFinding } from './folder-access.ts';
 import type { DesiredHost } from './desired-host.ts';
 import type { InstallObservation, ObserveRequest } from './observe-script.ts';
 import { memberPortsAt } from './planned-host.ts';

@@ -22,7 +22,7 @@ import { readSuperblockScript } from '../plan/data-owner.ts';
 import { type ObservedHost, parseObserved } from '../plan/observed-host.ts';
 import { recordedProcessFunctions } from '../plan/recorded-process.ts';
 import { type HostResource, resourceUnitsOf } from '../plan/resources.ts';
-import { type FolderAccessProblem, folderAccessScript, parseFolderAccess } from './closed-folder.ts';
+import { type FolderAccessProblem, folderAccessScript, parseFolderAccess } from './folder-access.ts';
 import { groupMembersScript } from './system-user.ts';
 
 /** A known digest, and the file that it belongs to. */

@@ -9,7 +9,7 @@ import { renewalRemedy } from '../../../../contract/certificates.ts';
 import type { Remedy } from '../../../../contract/remedies.ts';
 import { EtcdCallError } from '../../../hosts/etcd/call-error.ts';
 import { DEFAULT_TIMEOUTS, EtcdClient } from '../../../hosts/etcd/client.ts';
-import type { PinnedRoute } from '../../../hosts/registry/client-ways.ts';
+import type { PinnedRoute } from '../../../hosts/registry/client-routes.ts';
 import type { ServicePort } from '../../../monitoring/live/node-port.ts';
 import { type ClusterStatus, leaderMember } from '../../../monitoring/status/cluster-status.ts';
 import { isSilentMember, type MemberStatus } from '../../../monitoring/status/member-status.ts';
@@ -26,7 +26,7 @@ import {
   isTooBusyToReport,
   describeNodeWork,
   type ProgressTarget,
-} from '../../runner/work-watch.ts';
+} from '../../runner/progress-monitor.ts';
 import { notServingError } from './not-serving.ts';
 
 const RETRY_MS = 100;

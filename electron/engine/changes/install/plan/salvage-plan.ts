@@ -18,7 +18,7 @@ import {
   type DiskSurvey,
   type SlotRange,
 } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
-import { hasDivergedLog, type UnusedDisk, incompatibleDisks } from './one-side.ts';
+import { hasDivergedLog, type UnusedDisk, incompatibleDisks } from './compatible-disks.ts';
 
 export interface SalvagedDisk {
   readonly memberSlot: number;

@@ -11,12 +11,16 @@ import { bestVerifiedRead } from '../../../../../cluster-node/shared/contract/se
 import { formatZonedTime } from '../../../../shared/times.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
 import { needsIdentityError } from '../../backup/age.ts';
-import { fetchSnapshot, type FetchProgress, type FetchContext } from '../../restore/moment/fetch.ts';
-import { findStoredArchive, unreadableLocationError, type StoredArchive } from '../../restore/moment/find-store.ts';
-import type { PointInTimeParts } from '../../restore/moment/moments.ts';
-import { fileDefectOf, runReplayPlan, type StoredFile } from '../../restore/moment/reach.ts';
-import type { FileDefect } from '../../restore/moment/refusals.ts';
-import type { ReplayProgram } from '../../restore/moment/replay-process.ts';
+import { fetchSnapshot, type FetchProgress, type FetchContext } from '../../restore/point-in-time/fetch.ts';
+import {
+  findStoredArchive,
+  unreadableLocationError,
+  type StoredArchive,
+} from '../../restore/point-in-time/find-store.ts';
+import type { PointInTimeParts } from '../../restore/point-in-time/restores.ts';
+import { fileDefectOf, runReplayPlan, type StoredFile } from '../../restore/point-in-time/replay-to-target.ts';
+import type { FileDefect } from '../../restore/point-in-time/refusals.ts';
+import type { ReplayProgram } from '../../restore/point-in-time/replay-process.ts';
 import {
   type ArchivedFiles,
   ArchiveGap,

@@ -10,7 +10,7 @@ import {
 import type { UnusableFile } from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import { errorOfStatus } from '../../../hosts/etcd/call-error.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { type ReplayProgram, type ReplayObserver, startReplay } from '../../restore/moment/replay-process.ts';
+import { type ReplayProgram, type ReplayObserver, startReplay } from '../../restore/point-in-time/replay-process.ts';
 
 type Child = ReturnType<typeof startReplay>;
 

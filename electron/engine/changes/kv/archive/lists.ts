@@ -3,7 +3,7 @@ import type { WriteActivity, ActivityRequest, ChangeList, ChangesRequest } from 
 import type { KeyVersions, KeyVersionsRequest } from '../../../../contract/key-history.ts';
 import type { MissingHistory } from '../../../../contract/kv.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
-import { IN_FLIGHT_MS, archivePositionsOf } from '../../restore/moment/pure/route.ts';
+import { IN_FLIGHT_MS, archivePositionsOf } from '../../restore/point-in-time/pure/replay-plan.ts';
 import { writeActivityOf, mergeBuckets, listChanges } from '../change-list.ts';
 import { versionsOfKey } from '../key-history.ts';
 import type { NodeSelector } from '../nodes-to-ask.ts';

@@ -4,7 +4,7 @@ import { RangeRequest } from '../../../../../cluster-node/shared/contract/etcd/r
 import type { RevisionTime } from '../../../../contract/change-list.ts';
 import { ARCHIVE_SOURCE } from '../../../../contract/kv.ts';
 import { failureOf } from '../../../state/failures/failure.ts';
-import { archivePositionsOf } from '../../restore/moment/pure/route.ts';
+import { archivePositionsOf } from '../../restore/point-in-time/pure/replay-plan.ts';
 import { revisionAt } from '../change-list.ts';
 import type { DataParts } from '../nodes-to-ask.ts';
 import {

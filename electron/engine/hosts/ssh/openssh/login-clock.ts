@@ -1,5 +1,5 @@
 /** Limits the time of a login, without the time spent waiting for the operator. Also ends when the caller aborts. */
-import { ProgressTimeout } from '../../../../../cluster-node/shared/basics/patience.ts';
+import { ProgressTimeout } from '../../../../../cluster-node/shared/basics/progress-timeout.ts';
 import { SshError } from '../basics/ssh-error.ts';
 
 export interface LoginTimerParts {

@@ -4,7 +4,7 @@
  */
 import type { Duplex } from 'node:stream';
 import ssh2, { type AnyAuthMethod, type AuthenticationType } from 'ssh2';
-import { ProgressTimeout } from '../../../../../cluster-node/shared/basics/patience.ts';
+import { ProgressTimeout } from '../../../../../cluster-node/shared/basics/progress-timeout.ts';
 import { type Advice, advice, asNextStep } from '../../../state/failures/pure/advice.ts';
 import { adviceOnRefusedKeys } from '../basics/key-types.ts';
 import { type KnownHostLine, type OfferedHostKey, offeredHostKey } from '../basics/known-hosts.ts';

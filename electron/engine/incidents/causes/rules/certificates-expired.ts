@@ -1,5 +1,5 @@
 /** Certificates of the cluster or of a client had expired. Connections that are already open go on. */
-import { isRefusalByPeer } from '../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
+import { isRefusalByPeer } from '../../../../../cluster-node/shared/contract/cluster/link-problems.ts';
 import { adviceOnDiagnosis } from '../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import { renewalRemedy } from '../../../../contract/certificates.ts';
 import type { Period } from '../../../../contract/period.ts';

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { ApiUsage } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import type { ClientResourceUse } from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
+import type { ClientResourceUse } from '../../../../../cluster-node/shared/contract/clients/resource-use.ts';
 import { mergeTraffic, RECORDED_TRAFFIC_ROWS } from '../../../../../cluster-node/shared/contract/clients/traffic.ts';
 import { withoutClientNames } from '../../bundles/pure/client-names.ts';
 import { explainIncident } from '../explain.ts';

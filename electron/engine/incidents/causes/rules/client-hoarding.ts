@@ -3,7 +3,7 @@ import {
   findExcessiveUse,
   formatResourceUse,
   type ClientResource,
-} from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
+} from '../../../../../cluster-node/shared/contract/clients/resource-use.ts';
 import { itemsDuring, episodesOf, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { total } from '../../../../shared/statistics.ts';
 import { backlogTestFor } from '../backlog.ts';

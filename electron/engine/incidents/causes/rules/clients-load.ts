@@ -6,7 +6,7 @@ import {
   clientIdentityOf,
   totalOf,
 } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { formatResourceUse } from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
+import { formatResourceUse } from '../../../../../cluster-node/shared/contract/clients/resource-use.ts';
 import {
   totalBytes,
   trafficRankings,

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { AlarmKind } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
 import { probePathStates } from '../../../../../cluster-node/shared/contract/clients/probes.ts';
-import type { LinkProblem } from '../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
+import type { LinkProblem } from '../../../../../cluster-node/shared/contract/cluster/link-problems.ts';
 import { explainIncident } from '../explain.ts';
 import { at, calmDown, end, facts, hear, named, node, nothing, present, suffer } from '../records-under-test.ts';
 

@@ -1,5 +1,5 @@
 /** Two nodes reached each other, and one refused the other's certificate, identity or data. */
-import { isRefusal, type LinkProblem } from '../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
+import { isRefusal, type LinkProblem } from '../../../../../cluster-node/shared/contract/cluster/link-problems.ts';
 import { asSentence, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { nodesAtFault, refusedLink } from '../../../../../cluster-node/shared/judgement/peer-refusals.ts';
 import { episodesOf, toPeriod } from '../../../../shared/periods.ts';

@@ -1,6 +1,9 @@
 /** Keys, their history or leases had filled the quota: the operator's, or what the host can spare. */
 import { clientKey, isConsoleClient } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { findExcessiveUse, formatResourceUse } from '../../../../../cluster-node/shared/contract/clients/holdings.ts';
+import {
+  findExcessiveUse,
+  formatResourceUse,
+} from '../../../../../cluster-node/shared/contract/clients/resource-use.ts';
 import { FULL_QUOTA_RATIO } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { asSentence } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClientDemand } from '../../../../../cluster-node/shared/judgement/causes/description.ts';

@@ -1,12 +1,12 @@
 /** Every unplanned exit is a symptom, however short it was. A node's crashes that follow each other are one symptom. */
 import { isCrash } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
-import { incidentKindOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
+import { incidentKindOf } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
 import type { IncidentFacts, NodeRecording } from '../../../../contract/causes.ts';
 import { episodesOf, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { type NodeAbsence, nodeAbsencesOf } from '../../causes/absences.ts';
 import { operatorActionAt } from '../../causes/facts.ts';
 import { timesText } from '../../causes/words.ts';
-import type { TrackedSymptom } from './kept-symptom.ts';
+import type { TrackedSymptom } from './tracked-symptom.ts';
 
 const SAME_SERIES_MS = 600_000;
 /** Two readings of a record may date a crash this differently. */

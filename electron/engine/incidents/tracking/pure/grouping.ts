@@ -7,7 +7,7 @@ import { conditionNames } from '../../../../../cluster-node/shared/judgement/jud
 import { type Incident, MAX_SYMPTOMS } from '../../../../contract/incidents.ts';
 import type { Period } from '../../../../contract/period.ts';
 import { periodContains, periodMs, periodsOverlap, widenPeriod } from '../../../../shared/periods.ts';
-import type { TrackedSymptom } from './kept-symptom.ts';
+import type { TrackedSymptom } from './tracked-symptom.ts';
 
 /** The worst comes first. */
 export type SymptomGroup = readonly [TrackedSymptom, ...TrackedSymptom[]];

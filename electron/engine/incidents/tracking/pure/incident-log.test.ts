@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { ConditionName } from '../../../../../cluster-node/shared/judgement/judge.ts';
-import { type ProblemSubject, healthProblemOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
+import { type ProblemSubject, healthProblemOf } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
 import { IncidentLog } from './incident-log.ts';
-import { trackedSymptomSchema } from './kept-symptom.ts';
+import { trackedSymptomSchema } from './tracked-symptom.ts';
 
 const cluster = { clusterId: 'c-aaaaaaaa', name: 'orders' };
 const orders = { ...cluster, id: cluster.clusterId, hostId: null };

@@ -2,7 +2,7 @@
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Incident } from '../../../../contract/incidents.ts';
 import { type SymptomGroup, groupSymptoms, incidentOfGroup } from './grouping.ts';
-import { type TrackedSymptom, incidentNumberOf } from './kept-symptom.ts';
+import { type TrackedSymptom, incidentNumberOf } from './tracked-symptom.ts';
 import { newestFirst, SymptomLog } from './symptom-log.ts';
 
 /** Outages and other incidents are counted separately, so that a recurring minor problem cannot evict an outage. */

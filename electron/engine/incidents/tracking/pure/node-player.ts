@@ -10,7 +10,7 @@ import {
   type PathProblem,
   type PeerRefusal,
   RecentPathProblems,
-} from '../../../../../cluster-node/shared/contract/cluster/link-flaws.ts';
+} from '../../../../../cluster-node/shared/contract/cluster/link-problems.ts';
 import type { Alarm } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
 import { FINDING_REPEAT_MS, type HostFinding } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
 import type { NodeRecording } from '../../../../contract/causes.ts';

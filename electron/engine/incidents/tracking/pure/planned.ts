@@ -1,6 +1,6 @@
 /** What an operator has planned opens no incident, unless clients suffer. */
 import { healthConditions } from '../../../../../cluster-node/shared/judgement/judge.ts';
-import type { HealthProblem } from '../../../../../cluster-node/shared/judgement/trouble.ts';
+import type { HealthProblem } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
 import type { Operation } from '../../../../contract/model.ts';
 import type { Period } from '../../../../contract/period.ts';
 

@@ -3,14 +3,14 @@ import { isCoarseSample, type RecordedSample } from '../../../../../cluster-node
 import type { ClusterTrend, CommitLatencySample } from '../../../../../cluster-node/shared/judgement/cluster-trend.ts';
 import type { ClusterSituation } from '../../../../../cluster-node/shared/judgement/condition.ts';
 import type { HealthEvidence } from '../../../../../cluster-node/shared/judgement/evidence.ts';
-import { hostHealthProblems } from '../../../../../cluster-node/shared/judgement/host-troubles.ts';
+import { hostHealthProblems } from '../../../../../cluster-node/shared/judgement/host-problems.ts';
 import { judgeHealth, type HealthVerdict } from '../../../../../cluster-node/shared/judgement/judge.ts';
-import { type HealthProblem, healthProblemsOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
+import { type HealthProblem, healthProblemsOf } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
 import type { IncidentFacts, NodeRecording } from '../../../../contract/causes.ts';
 import type { IncidentThresholds } from '../../../../contract/incidents.ts';
 import type { ClusterView } from '../../../../contract/model.ts';
 import { crashesIn } from './crashes.ts';
-import type { TrackedSymptom } from './kept-symptom.ts';
+import type { TrackedSymptom } from './tracked-symptom.ts';
 import { createFindingReplayer, type ReplayedNodeState, createNodeReplayer, REPLAY_STEP_MS } from './node-player.ts';
 import { isDueToMaintenance, isPlanned } from './planned.ts';
 import { recordedEvidence } from './recorded-evidence.ts';

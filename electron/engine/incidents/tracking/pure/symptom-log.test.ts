@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { healthProblemOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
+import { healthProblemOf } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
 import { SymptomLog } from './symptom-log.ts';
 
 describe('symptoms', () => {

@@ -1,10 +1,10 @@
 /** Turns troubles into symptoms with a beginning and an end. Troubles that last only a moment are ignored. */
 import { conditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type ProblemRecurrence, RecurrenceTracker } from '../../../../../cluster-node/shared/judgement/recurrence.ts';
-import type { HealthProblem } from '../../../../../cluster-node/shared/judgement/trouble.ts';
+import type { HealthProblem } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
 import type { Symptom } from '../../../../contract/incidents.ts';
 import { isSameSeries, joinSeries } from './crashes.ts';
-import { type TrackedSymptom, incidentNumberOf } from './kept-symptom.ts';
+import { type TrackedSymptom, incidentNumberOf } from './tracked-symptom.ts';
 
 /** What is wrong at one moment. */
 export interface ProblemSnapshot {

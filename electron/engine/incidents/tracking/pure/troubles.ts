@@ -3,8 +3,8 @@
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterTrend, CommitLatencySample } from '../../../../../cluster-node/shared/judgement/cluster-trend.ts';
 import type { SlowCommits } from '../../../../../cluster-node/shared/judgement/evidence.ts';
-import { hostHealthProblems } from '../../../../../cluster-node/shared/judgement/host-troubles.ts';
-import { type HealthProblem, healthProblemsOf } from '../../../../../cluster-node/shared/judgement/trouble.ts';
+import { hostHealthProblems } from '../../../../../cluster-node/shared/judgement/host-problems.ts';
+import { type HealthProblem, healthProblemsOf } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../../contract/certificates.ts';
 import type { FleetSnapshot } from '../../../../contract/fleet.ts';
 import type { HostHealthSummary } from '../../../../contract/host-health.ts';
@@ -123,7 +123,7 @@ function paceOf({ commitP99Ms, leader, nodes }: ClusterView, atUnixMs: number): 
   return { atUnixMs, commitP99Ms, isWaiting, servedMsAgo: served.length === 0 ? null : Math.min(...served) };
 }
 
-/** Without those of hosts, of which the console knows more than their nodes do. Crashes come from crash-watch.ts. */
+/** Without those of hosts, of which the console knows more than their nodes do. Crashes come from crash-monitor.ts. */
 function troublesOfCluster(observed: ObservedCluster, slowCommits: SlowCommits | null): HealthProblem[] {
   const status = clusterStatusOf({ ...observed, trends: { slowCommits, recurring: [] } });
   const dueAtUnixMs = (status.certificatesExpireAtUnixMs ?? Infinity) - RENEW_CERTIFICATES_BEFORE_MS;

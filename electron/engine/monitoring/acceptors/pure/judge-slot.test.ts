@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
 import { ballotOf } from '../../../../../cluster-node/shared/contract/cluster/ballot.ts';
-import type { AcceptorFrontiers, StoredSlot } from '../../../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import type {
+  AcceptorFrontiers,
+  StoredSlot,
+} from '../../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import type { SlotVerdict } from '../../../../contract/slots.ts';
 import { type AcceptorAnswer, slotRows } from './slot-rows.ts';
 

@@ -9,7 +9,7 @@
  */
 import { type Ballot, formatBallot } from '../../../../../cluster-node/shared/contract/cluster/ballot.ts';
 import { majorityOf } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
-import type { AcceptorFrontiers } from '../../../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import type { AcceptorFrontiers } from '../../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { AcceptorView, SlotVerdict, SlotCell } from '../../../../contract/slots.ts';
 

@@ -1,5 +1,8 @@
 /** Combines the answers of several acceptors into one row per slot. */
-import type { AcceptorFrontiers, StoredSlot } from '../../../../../cluster-node/shared/contract/cluster/held-slots.ts';
+import type {
+  AcceptorFrontiers,
+  StoredSlot,
+} from '../../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import type { AcceptorView, SlotCell, SlotRow } from '../../../../contract/slots.ts';
 import { judgeSlot } from './judge-slot.ts';
 

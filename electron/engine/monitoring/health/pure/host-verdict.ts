@@ -16,7 +16,7 @@ import {
 import { type Devices, layerName } from '../../../../../cluster-node/shared/contract/host/devices.ts';
 import type { Drives, Hardware } from '../../../../../cluster-node/shared/contract/host/hardware.ts';
 import type { HostFinding } from '../../../../../cluster-node/shared/contract/host/host-report.ts';
-import { networkProblems, storageProblems } from '../../../../../cluster-node/shared/judgement/device-troubles.ts';
+import { networkProblems, storageProblems } from '../../../../../cluster-node/shared/judgement/device-problems.ts';
 import type { DriveVerdict } from '../../../../../cluster-node/shared/judgement/drive-verdict.ts';
 import {
   cpuProblems,
@@ -27,7 +27,7 @@ import {
   BUSIEST_PROGRAMS_ADVICE,
   usedShare,
   diskSpaceProblems,
-} from '../../../../../cluster-node/shared/judgement/host-troubles.ts';
+} from '../../../../../cluster-node/shared/judgement/host-problems.ts';
 import type { DiskForecast, HealthReason, HostHealthSummary } from '../../../../contract/host-health.ts';
 import { DAY_MS } from '../../../../contract/period.ts';
 import type { SyncVerdict } from './sync-verdict.ts';

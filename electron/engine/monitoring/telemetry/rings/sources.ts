@@ -2,7 +2,7 @@
 import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { DiskSample, HostSample, NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { callOutcomes, outcomeNames } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
-import { usedShare } from '../../../../../cluster-node/shared/judgement/host-troubles.ts';
+import { usedShare } from '../../../../../cluster-node/shared/judgement/host-problems.ts';
 import type { MetricName } from '../../../../contract/metrics.ts';
 
 type Value = number | null | undefined;

@@ -5,8 +5,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
 import type { AlertChange } from '../../../../../electron/contract/alerts.ts';
 import type { SettingsChange } from '../../../../../electron/contract/settings.ts';
-import { type ClusterRecord, signRecord } from '../../../../../electron/engine/changes/record/cluster-record.ts';
-import { LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/record/lock-file.ts';
+import {
+  type ClusterRecord,
+  signRecord,
+} from '../../../../../electron/engine/changes/cluster-record/cluster-record.ts';
+import { LOCK_TTL_SECONDS } from '../../../../../electron/engine/changes/cluster-record/lock-file.ts';
 import { printed } from '../../../../fixtures/engine/printed.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { describe, expect, onTestFinished } from 'vitest';
-import { ProgressMonitor } from '../../../../../electron/engine/changes/runner/work-watch.ts';
+import { ProgressMonitor } from '../../../../../electron/engine/changes/runner/progress-monitor.ts';
 import { swapProperty } from '../../../../simulation/fleet/virtual/swap.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';

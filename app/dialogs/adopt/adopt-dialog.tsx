@@ -1,0 +1,206 @@
+/**
+ * Takes over a cluster from the signed record on its hosts. The first step only reads the record; the second adopts
+ * exactly that record.
+ */
+import { type ReactNode } from 'react';
+import type { ClusterAdoption } from '../../../electron/contract/adoption.ts';
+import { adoptedColumns, type Columns } from '../../../electron/contract/tables.ts';
+import { useHosts } from '../../live/fleet.ts';
+import { calls } from '../../state/calls.ts';
+import { HostReachability } from '../../ui/condition.tsx';
+import { TextField } from '../../ui/field.tsx';
+import { MessageList } from '../../ui/message-list.tsx';
+import { Table } from '../../ui/table.tsx';
+import { type FormFields, useForm } from '../../ui/use-form.ts';
+import { formatDateTime } from '../../words/format.ts';
+import { ChangeDialog } from '../change-dialog.tsx';
+import { openClusterButton } from '../requests.ts';
+
+/** `about`: the cluster to take over. null: the operator selects the hosts to ask. */
+export function AdoptDialog(props: {
+  about: { hostIds: readonly string[]; cluster: string } | null;
+  onClose: () => void;
+}) {
+  const form = useForm<AdoptFields>({
+    hostIds: props.about?.hostIds ?? [],
+    cluster: props.about?.cluster ?? '',
+    authority: '',
+  });
+  const { hostIds, cluster, authority } = form.values;
+  const order = { hostIds: [...hostIds], cluster: cluster.trim() || null, authority: authority.trim() || null };
+  return (
+    <ChangeDialog
+      onClose={props.onClose}
+      size="lg"
+      title="Adopt a cluster"
+      description="Adopting lets this console manage an existing Synod cluster. Synod searches the hosts for the cluster record, a signed list of the cluster's nodes and settings. Nothing is changed on the hosts."
+      verb="Adopt this record"
+      testId="adopt-run"
+      order={hostIds.length === 0 ? null : order}
+      preview={{
+        button: { label: 'Search', testId: 'adopt-look' },
+        ask: calls.clusters.lookToAdopt.call,
+        render: (found) => <AdoptionView found={found} />,
+        terms: ({ standing }) => ({ mayRun: standing !== 'same' }),
+      }}
+      run={(order, { shown }) => calls.clusters.adopt.call({ ...order, digest: shown.digest })}
+      renderResult={(adopted, { newHosts }) => <Adopted adopted={adopted} added={newHosts.map(({ name }) => name)} />}
+      resultButtons={({ clusterId }) => [openClusterButton(clusterId, props.onClose)]}
+    >
+      <AdoptForm form={form} isFixed={props.about !== null} />
+    </ChangeDialog>
+  );
+}
+
+function Adopted({ adopted, added }: { adopted: ClusterAdoption; added: readonly string[] }) {
+  return (
+    <div className="grid gap-2" data-testid="adopted">
+      <p>
+        This console has adopted {adopted.name} (version {adopted.sequence} of its cluster record).
+      </p>
+      {added.length > 0 && (
+        <p>These hosts were added to the fleet: {added.join(', ')}. Confirm their host keys on the Fleet screen.</p>
+      )}
+      {!adopted.hasKey && (
+        <p className="text-dim">
+          This console does not have the CA key, so you cannot reconfigure, upgrade, restore or recover the cluster, or
+          issue certificates. Export the key from a console that has it, then choose “Import a CA key from another
+          console” in the Fleet menu.
+        </p>
+      )}
+    </div>
+  );
+}
+
+interface AdoptFields {
+  readonly hostIds: readonly string[];
+  /** Name or id. Empty: the hosts have only one cluster. */
+  readonly cluster: string;
+  /** The expected fingerprint. Empty: trust the one that the hosts show. */
+  readonly authority: string;
+}
+
+/**
+ * Selects the hosts to ask. One host with a node is enough, because the record names the others. `isFixed`: the cluster
+ * and its hosts are already known.
+ */
+function AdoptForm(props: { form: FormFields<AdoptFields>; isFixed: boolean }) {
+  const { form } = props;
+  const { hostIds } = form.values;
+  const hosts = useHosts().filter((host) => !props.isFixed || hostIds.includes(host.hostId));
+  const toggle = (hostId: string, chosen: boolean) =>
+    form.set({ hostIds: chosen ? [...hostIds, hostId] : hostIds.filter((each) => each !== hostId) });
+  return (
+    <div className="grid gap-3">
+      <fieldset disabled={props.isFixed}>
+        <legend className="mb-1 text-xs font-medium text-dim">
+          Hosts to search. You need to select only one host of the cluster, because that host stores a list of the
+          others.
+        </legend>
+        <div className="max-h-56 overflow-y-auto rounded-lg border border-line">
+          {hosts.map((host) => (
+            <label
+              key={host.hostId}
+              className="grid grid-cols-[20px_140px_1fr_auto] items-center gap-2 border-line px-3 py-1.5 not-first:border-t hover:bg-raise"
+            >
+              <input
+                type="checkbox"
+                className="size-4 accent-accent"
+                checked={hostIds.includes(host.hostId)}
+                onChange={(event) => toggle(host.hostId, event.target.checked)}
+              />
+              <span className="truncate font-medium">{host.name}</span>
+              <span className="truncate font-mono text-xs text-dim">{host.address}</span>
+              <HostReachability state={host.reachability.state} className="text-xs" />
+            </label>
+          ))}
+        </div>
+      </fieldset>
+      <div className="grid grid-cols-[1fr_2fr] gap-3">
+        {!props.isFixed && (
+          <TextField
+            label="Cluster"
+            placeholder="detected automatically"
+            hint="Enter a name or ID if the hosts have several clusters."
+            {...form.field('cluster')}
+          />
+        )}
+        <TextField
+          label="CA fingerprint"
+          placeholder="SHA256:…"
+          hint="To see the fingerprint, export the CA key on a console that already manages the cluster. If you leave this empty, Synod trusts the fingerprint that the hosts report."
+          {...form.field('authority')}
+        />
+      </div>
+    </div>
+  );
+}
+
+const standings: Record<ClusterAdoption['standing'], string> = {
+  new: 'new to this console',
+  behind: 'changed by another console since this console last read it',
+  same: 'already known to this console; nothing to adopt',
+};
+const results = { inProgress: 'not finished', succeeded: 'succeeded', failed: 'failed' };
+const stateTones = { seen: 'text-ok', absent: 'text-bad', unknown: 'text-unknown' };
+const memberColumns: Columns<ClusterAdoption['members'][number], ReactNode> = {
+  ...adoptedColumns,
+  host: (one) => <span className={one.hostId === null ? 'text-warn' : ''}>{adoptedColumns.host(one)}</span>,
+  state: (one) => <span className={stateTones[one.state]}>{adoptedColumns.state(one)}</span>,
+};
+
+/** The record that would be taken over, and who wrote it. */
+function AdoptionView({ found }: { found: ClusterAdoption }) {
+  const { lastOperation: last } = found;
+  return (
+    <section aria-label="Cluster to adopt" className="grid gap-3" data-testid="adoption">
+      {!found.isAuthorityKnown && found.standing !== 'same' && (
+        <MessageList
+          tone="warning"
+          items={[
+            'The CA of this cluster is new to this console. Before you adopt the cluster, compare the CA fingerprint below with the one on a console that already manages it.',
+          ]}
+        />
+      )}
+      <MessageList tone="warning" items={found.differences} />
+      <dl className="grid grid-cols-[110px_1fr] gap-y-1 rounded-lg border border-line bg-bg px-3 py-2.5">
+        <Fact term="cluster">
+          <b className="font-semibold">{found.name}</b>{' '}
+          <span className="font-mono text-xs text-dim">{found.clusterId}</span>, installed in {found.place} mode
+        </Fact>
+        <Fact term="status">{standings[found.standing]}</Fact>
+        <Fact term="last operation">
+          "{last.title}" by {last.who}, {formatDateTime(last.startedAtUnixMs)}: {results[last.result]}
+        </Fact>
+        <Fact term="CA">
+          <span className="font-mono text-xs break-all">{found.authority}</span>{' '}
+          <span className="text-dim">
+            {found.isAuthorityKnown ? 'known to this console' : 'not yet known to this console'}
+          </span>
+        </Fact>
+        <Fact term="CA key">
+          {found.hasKey
+            ? 'available: all actions are possible'
+            : 'missing: until you import the key, you cannot reconfigure, upgrade, restore or recover the cluster, or issue certificates'}
+        </Fact>
+        <Fact term="record">
+          {found.sequence}, digest <span className="font-mono text-xs break-all">{found.digest}</span>
+        </Fact>
+      </dl>
+      <Table
+        rows={found.members}
+        columns={memberColumns}
+        classes={{ node: 'font-medium', address: 'font-mono text-xs text-dim' }}
+      />
+    </section>
+  );
+}
+
+function Fact({ term, children }: { term: string; children: ReactNode }) {
+  return (
+    <>
+      <dt className="text-faint">{term}</dt>
+      <dd className="min-w-0">{children}</dd>
+    </>
+  );
+}

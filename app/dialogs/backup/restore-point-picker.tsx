@@ -1,0 +1,223 @@
+/** Selects a moment for a restore: its store, the periods that the store has, and a time or a revision. */
+import { History } from 'lucide-react';
+import { locationOf } from '../../../cluster-node/shared/contract/services/backups.ts';
+import { firstSecondOf } from '../../../cluster-node/shared/contract/services/periods.ts';
+import { describeRestoreCaveats, type ScheduledBackups } from '../../../electron/contract/scheduled-backups.ts';
+import { engineNow } from '../../state/clock.ts';
+import { failureOf } from '../../state/failure.ts';
+import { BusyIndicator } from '../../ui/busy.tsx';
+import { Button } from '../../ui/button.tsx';
+import { cn } from '../../ui/class-names.ts';
+import { FailureNote } from '../../ui/failure-note.tsx';
+import { SelectField, TextField } from '../../ui/field.tsx';
+import { SegmentedControl } from '../../ui/segmented.tsx';
+import { formatClock, formatCount, formatDate, formatTimestamp } from '../../words/format.ts';
+import { FolderRow } from './folder-view.tsx';
+import { AgeIdentityField, BackupLocationFields } from './place-fields.tsx';
+import { type RestorePointSource, OTHER_LOCATION, parseRestoreTarget } from './use-restore-point.ts';
+
+export type RestoreKind = 'backup' | 'moment';
+
+export function RestoreKindSwitch({ value, onChange }: { value: RestoreKind; onChange: (kind: RestoreKind) => void }) {
+  const options = [
+    { value: 'backup', label: 'A backup' },
+    { value: 'moment', label: 'A point in time' },
+  ] as const;
+  return (
+    <div>
+      <SegmentedControl label="What to restore" {...{ value, onChange, options }} />
+    </div>
+  );
+}
+
+export function RestorePointPicker({ source }: { source: RestorePointSource }) {
+  const { form, owners, place, own, found, replay, progress } = source;
+  const { ownerId } = form.values;
+  const stores = owners.flatMap(({ clusterId: value, name, backups }) =>
+    backups?.settings.store ? { value, label: `${name}: ${locationOf(backups.settings.store)}` } : [],
+  );
+  if (replay.isFetching)
+    return (
+      <div className="grid gap-2 py-4">
+        <div className="flex items-center gap-3">
+          <BusyIndicator className="flex-1">
+            Nothing has been changed yet: {progress?.text ?? 'starting'}…
+          </BusyIndicator>
+          <Button size="sm" onClick={source.reset}>
+            Stop
+          </Button>
+        </div>
+        <progress
+          aria-label="Replay"
+          className={cn('h-2 w-full accent-accent', !progress?.fraction && 'invisible')}
+          value={progress?.fraction ?? 0}
+        />
+      </div>
+    );
+  return (
+    <>
+      {stores.length > 0 && (
+        <SelectField
+          label="Backup destination"
+          {...form.field('ownerId')}
+          options={[...stores, { value: OTHER_LOCATION, label: 'Another location…' }]}
+        />
+      )}
+      {ownerId === OTHER_LOCATION && <BackupLocationFields place={place} verb="List periods" />}
+      {own.isLoading && <BusyIndicator>Reading the backup destination…</BusyIndicator>}
+      <FailureNote failure={own.error} />
+      {found !== undefined && <Periods found={found} source={source} />}
+      {(found !== undefined || ownerId !== OTHER_LOCATION) && <TargetForm source={source} />}
+      <Refusal source={source} />
+    </>
+  );
+}
+
+/** A click takes a period's cluster and its end. */
+function Periods({ found, source }: { found: ScheduledBackups; source: RestorePointSource }) {
+  const { periods = [], backups, unknown } = found;
+  const hasSeveral = new Set(periods.map(({ clusterId }) => clusterId)).size > 1;
+  const nameOf = (id: string) => backups.find(({ clusterId }) => clusterId === id)?.clusterName ?? '';
+  return (
+    <div>
+      <p className="mb-1 text-xs font-medium text-dim">
+        Periods that can be restored{hasSeveral && '; select the cluster'}
+      </p>
+      <ul className="max-h-40 overflow-y-auto rounded-lg border border-line bg-bg" aria-label="Periods">
+        {periods.toReversed().map(({ clusterId, generationId, from, to, isDiscarded, isUnverified }) => (
+          <FolderRow
+            key={`${generationId} ${from.revision} ${from.atUnixMs} ${to.atUnixMs}`}
+            icon={History}
+            isPicked={hasSeveral && clusterId === source.cluster}
+            onClick={() => {
+              source.form.set({ pickedId: clusterId });
+              // The current history may have a revision of the same number.
+              if (isDiscarded) source.form.set({ kind: 'time', text: new Date(to.atUnixMs).toISOString() });
+              else source.form.set({ kind: 'revision', text: String(to.revision) });
+            }}
+            aside={`${hasSeveral ? `${nameOf(clusterId)} (${clusterId}) · ` : ''}revisions ${formatCount(from.revision)} to ${formatCount(to.revision)}${describeRestoreCaveats({ isDiscarded, isUnverified })}`}
+          >
+            {formatTimestamp(firstSecondOf(from))} to{' '}
+            {formatDate(from.atUnixMs) === formatDate(to.atUnixMs)
+              ? formatClock(to.atUnixMs)
+              : formatTimestamp(to.atUnixMs)}
+          </FolderRow>
+        ))}
+        {periods.length === 0 && (
+          <li className="px-3 py-1.5 text-faint">
+            No periods can be restored. You can restore only to a time when “Record changes” was on in the cluster's
+            settings.
+          </li>
+        )}
+      </ul>
+      {unknown.map(({ place, reason }) => (
+        <p key={place} className="mt-1 text-xs text-unknown [overflow-wrap:anywhere]">
+          Could not check {place}: {reason}.
+        </p>
+      ))}
+    </div>
+  );
+}
+
+function TargetForm({ source }: { source: RestorePointSource }) {
+  const { form, found, cluster, replay } = source;
+  const { kind, text } = form.values;
+  const read = parseRestoreTarget(form.values, engineNow());
+  const target = typeof read === 'string' ? null : read;
+  const needsKey =
+    found?.backups.some((one) => one.isEncrypted && one.clusterId === (cluster ?? one.clusterId)) ||
+    (replay.error !== null && failureOf(replay.error).kind === 'identityNeeded');
+  const timeHint =
+    target?.kind === 'time'
+      ? `That is ${formatTimestamp(target.atUnixMs)}.`
+      : 'For example, 14:02:30, yesterday 23:00 or 10m';
+  return (
+    <form
+      className="grid gap-3"
+      onSubmit={(event) => {
+        event.preventDefault();
+        if (target !== null) source.begin(target, kind === 'revision' ? undefined : kind === 'time' ? text : kind);
+      }}
+    >
+      <div>
+        <SegmentedControl
+          label="How to specify the point in time"
+          value={kind}
+          onChange={(next) => form.set({ kind: next, text: '' })}
+          options={[
+            { value: 'time', label: 'By time' },
+            { value: 'revision', label: 'By revision' },
+            { value: 'latest', label: 'Latest' },
+          ]}
+        />
+      </div>
+      {kind !== 'latest' && (
+        <TextField
+          label={kind === 'time' ? 'Time' : 'Revision'}
+          className="max-w-md"
+          hint={
+            kind === 'time' ? timeHint : 'The last revision to keep. To revert a change, enter the revision before it.'
+          }
+          {...form.field('text')}
+          problem={typeof read === 'string' ? read : null}
+        />
+      )}
+      {needsKey && <AgeIdentityField {...form.choice('identity')} />}
+      <Button
+        needsEngine
+        type="submit"
+        variant="primary"
+        className="justify-self-start"
+        disabled={target === null}
+        data-testid="moment-replay"
+      >
+        Show this point in time
+      </Button>
+    </form>
+  );
+}
+
+/** With the fields for S3, the form fills the dialog. */
+function scrollTo(element: HTMLElement | null): void {
+  element?.scrollIntoView({ block: 'nearest' });
+}
+
+function Refusal({ source }: { source: RestorePointSource }) {
+  const { error } = source.replay;
+  if (error === null) return null;
+  const revisions = (failureOf(error).remedies ?? []).flatMap(({ revision }) => revision ?? []);
+  const take = (revision: number) => {
+    source.form.set({ kind: 'revision', text: String(revision) });
+    source.begin({ kind: 'revision', revision });
+  };
+  return (
+    <div ref={scrollTo} className="grid gap-3">
+      <FailureNote failure={error} />
+      {revisions.length > 0 && (
+        <div className="flex gap-2">
+          {revisions.map((revision) => (
+            <Button key={revision} needsEngine size="sm" onClick={() => take(revision)}>
+              Show revision {formatCount(revision)}
+            </Button>
+          ))}
+        </div>
+      )}
+    </div>
+  );
+}
+
+/** Stands in place of the picker once the moment is there. */
+export function SelectedRestorePoint({ source: { replayed, reset } }: { source: RestorePointSource }) {
+  if (replayed === null) return null;
+  const { clusterName, revision, createdAtUnixMs } = replayed.manifest;
+  return (
+    <p className="flex items-center gap-3">
+      <span className="min-w-0 flex-1 font-medium" data-testid="moment-chosen">
+        {clusterName} at {formatTimestamp(createdAtUnixMs)}, revision {formatCount(revision)}
+      </span>
+      <Button size="sm" onClick={reset}>
+        Select another point in time
+      </Button>
+    </p>
+  );
+}

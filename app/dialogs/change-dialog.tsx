@@ -1,0 +1,355 @@
+/**
+ * The dialog of every change: a form gives an order, the engine previews it, the operator agrees, and it runs. `run`
+ * gets the preview that is on the screen, so the consent that it sends is the one that the operator has read.
+ */
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
+import { type ComponentProps, type ReactNode, useLayoutEffect, useId, useReducer, useState } from 'react';
+import type { Failure } from '../../electron/contract/model.ts';
+import type { ChangePreview } from '../../electron/contract/preview.ts';
+import { isRunning, useOperation } from '../live/operations.ts';
+import { debouncedQuery } from '../state/calls.ts';
+import { failureOf } from '../state/failure.ts';
+import { BusyIndicator } from '../ui/busy.tsx';
+import type { Button } from '../ui/button.tsx';
+import { CheckField } from '../ui/check-field.tsx';
+import { Dialog, type DialogButton } from '../ui/dialog.tsx';
+import { FailureNote } from '../ui/failure-note.tsx';
+import { TextField } from '../ui/field.tsx';
+import { type FormFields, useForm } from '../ui/use-form.ts';
+import { type NamedChange, useChangeMutation } from './background-failures.ts';
+import { StartedOperation } from './operation-progress.tsx';
+
+/** What the operator is asked. A preview may override each of these. */
+interface Terms {
+  readonly title: string;
+  /** Default: the cluster's name. */
+  readonly description?: ReactNode;
+  /** Text of the button that runs the change. */
+  readonly verb: string;
+  readonly variant?: ComponentProps<typeof Button>['variant'];
+  readonly size?: ComponentProps<typeof Dialog>['size'];
+  /** Shown beside the buttons. */
+  readonly note?: string;
+  /** false keeps it from running. A preview's `refusals` do so too. */
+  readonly mayRun?: boolean;
+  /** Each of these must be ticked, and so must a preview's `losses` and `downgrade`. */
+  readonly accept?: readonly (false | { label: string; hint?: string })[];
+  /** `name` must be typed. The label is "Type NAME to confirm that THAT", with `called` for a name that is not shown. */
+  readonly confirm?: false | { name: string; that?: string; called?: string };
+  /** The audit keeps a reason for this change. */
+  readonly asksWhy?: boolean;
+}
+
+/** The dialog itself acts on these fields of a preview. */
+type AnyPreview =
+  | (object &
+      Partial<Pick<ChangePreview, 'losses' | 'downgrade'>> & {
+        refusals?: Readonly<ChangePreview['refusals']> | undefined;
+      })
+  | undefined;
+
+export interface PreviewConfig<Order, Shown> {
+  readonly ask: (order: Order, options: { signal: AbortSignal }) => Promise<Shown>;
+  readonly render: (shown: Shown) => ReactNode;
+  readonly terms?: (shown: Shown) => Partial<Terms>;
+  readonly busy?: string;
+  /** The button that leads from the form to the preview. Without it, the preview stands below the form. */
+  readonly button?: { label: string; testId?: string } | undefined;
+  /** It follows the operator's typing, or the cluster's state. */
+  readonly follows?: 'typing' | 'cluster';
+}
+
+interface Agreed<Shown> {
+  readonly shown: Shown;
+  readonly confirmName: string;
+  readonly why: string | null;
+}
+
+/** The cluster that a change concerns. */
+export interface ChangedCluster {
+  readonly clusterId: string;
+  readonly clusterName: string;
+}
+
+interface Props<Order, Shown, Result> extends Terms {
+  readonly onClose: () => void;
+  readonly cluster?: ChangedCluster;
+  readonly closeLabel?: string | undefined;
+  /** That of the button that runs the change. */
+  readonly testId?: string;
+
+  /** The form. */
+  readonly children?: ReactNode;
+  readonly formButton?: DialogButton;
+  readonly runsOnEnter?: boolean;
+  /** What the form asks for. null: a field is missing or wrong. */
+  readonly order: Order | null;
+  readonly preview?: PreviewConfig<NoInfer<Order>, Shown>;
+
+  /** A result with an `operationId` is followed to its end. Without that or `renderResult`, the dialog closes. */
+  readonly run: (order: Order, agreed: Agreed<Shown>) => Promise<Result>;
+  /** Shown while `run` is under way. */
+  readonly progress?: ReactNode;
+  /** For a run that this window drives, so that it cannot go on without the dialog. Only `progress` is shown. */
+  readonly onStop?: () => void;
+  /** Shown below a failure of the preview or the run. */
+  readonly renderRemedy?: (failure: Failure, startOver: () => void) => ReactNode;
+  /** Text of the button that previews again after the operation has failed. */
+  readonly retry?: string;
+
+  /** For an operation whose result is visible on the screen behind the dialog. */
+  readonly closesOnSuccess?: boolean;
+  /** false: the dialog stays at its form, with a new preview. */
+  readonly isDone?: (result: Result) => boolean;
+  /** Called in place of `onClose` after success. */
+  readonly onDone?: (result: Result) => void;
+  /** These two are shown after success. */
+  readonly renderResult?: (result: Result, shown: Shown) => ReactNode;
+  readonly resultButtons?: (result: Result, actions: { startOver: () => void; repeat: () => void }) => DialogButton[];
+}
+
+const TYPING_MS = 250;
+const AGAIN_MS = 2000;
+
+export const ACCEPT_OUTAGE_LABEL = 'Accept that writes may stop during the change';
+
+export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined>(props: Props<Order, Shown, Result>) {
+  const { order, preview, cluster, onClose, onStop, isDone = () => true } = props;
+  const formId = useId();
+  const why = useForm({ why: '' }).field('why');
+  const [hasLeftForm, setLeftForm] = useState(false);
+  const [round, previewAgain] = useReducer((count: number) => count + 1, 0);
+  const sending = useChangeMutation({
+    mutationFn: (sent: Agreed<Shown> & NamedChange & { order: Order }) => props.run(sent.order, sent),
+    onSuccess: (result) => {
+      if (!isDone(result)) previewAgain();
+      else if (props.onDone) props.onDone(result);
+      else if (!props.renderResult && operationIdOf(result) === null) onClose();
+    },
+    onError: () => preview && previewAgain(),
+  });
+  const { isPending } = sending;
+  const sent = sending.isSuccess && isDone(sending.data) ? sending : null;
+  const operationId = operationIdOf(sent?.data);
+  const operation = useOperation(operationId);
+  const isOver = props.closesOnSuccess === true && operation?.state === 'succeeded' && !operation.remedies?.length;
+  useLayoutEffect(() => {
+    if (isOver) onClose();
+  }, [isOver, onClose]);
+  const isFormOnly = preview?.button !== undefined && !hasLeftForm;
+  const isOpenToChange = sent === null && !isPending;
+
+  // Another order or a new preview needs a new confirmation.
+  const subject = JSON.stringify([formId, round, order]);
+  const asked = usePreviewOf(isFormOnly ? null : order, preview, { subject, enabled: isOpenToChange });
+  const shown = isOpenToChange ? asked.shown : sending.variables?.shown;
+  const terms: Terms = { ...props, ...(shown !== undefined && preview?.terms?.(shown)) };
+  const losses = shown?.losses ?? [];
+  const ofLosses = losses.length > 0 && {
+    label: 'Accept these consequences for clients or data',
+    hint: losses.join(' '),
+  };
+  const ofDowngrade = shown?.downgrade !== undefined && {
+    label: `Downgrade the nodes from Synod ${shown.downgrade.from} to ${shown.downgrade.to}`,
+    hint: 'To keep their release, upgrade this console instead.',
+  };
+  const consent = useConsent({ ...terms, accept: [...(terms.accept ?? []), ofLosses, ofDowngrade] }, subject);
+  const isPossible = preview === undefined || (shown !== undefined && !isRefused(shown));
+  const mayRun = isOpenToChange && isPossible && !asked.isOutdated && terms.mayRun !== false && consent.isGiven;
+
+  const run = () => {
+    if (!mayRun || order === null) return;
+    const agreed = { shown: shown as Shown, confirmName: consent.typed, why: why.value.trim() || null };
+    sending.mutate({ ...agreed, order, title: terms.title, clusterName: cluster?.clusterName });
+  };
+  const startOver = () => {
+    sending.reset();
+    previewAgain();
+  };
+  const back: DialogButton = hasLeftForm &&
+    preview?.button && {
+      label: 'Back',
+      isAside: true,
+      disabled: isPending,
+      onClick: () => {
+        startOver();
+        setLeftForm(false);
+      },
+    };
+  const close = (label: string) => ({ label: props.closeLabel ?? label, onClick: onClose });
+  const frame = {
+    open: true,
+    title: terms.title,
+    description: terms.description ?? (cluster && `Cluster ${cluster.clusterName}`),
+  };
+
+  if (sent !== null && (operationId !== null || props.renderResult)) {
+    const hasSucceeded = operationId === null || operation?.state === 'succeeded';
+    const hasFailed = operation !== null && !isRunning(operation) && !hasSucceeded;
+    const repeat = () => sending.mutate(sent.variables);
+    return (
+      <Dialog
+        {...frame}
+        onClose={onClose}
+        size={operationId === null || terms.size === 'xl' ? terms.size : 'lg'}
+        note={!hasSucceeded && !hasFailed && CONTINUES}
+        buttons={[
+          hasFailed && back,
+          close(operationId === null ? 'Done' : 'Close'),
+          hasFailed && props.retry !== undefined && { label: props.retry, variant: 'primary', onClick: startOver },
+          ...((hasSucceeded && props.resultButtons?.(sent.data, { startOver, repeat })) || []),
+        ]}
+      >
+        <div className={column}>
+          {operationId !== null && <StartedOperation operation={operation} />}
+          {hasSucceeded && props.renderResult?.(sent.data, sent.variables.shown)}
+        </div>
+      </Dialog>
+    );
+  }
+
+  const failure = sending.error ?? asked.error;
+  const remedy = failure && props.renderRemedy?.(failureOf(failure), startOver);
+  const stop = isPending ? onStop : undefined;
+  const mayAskAgain = preview?.follows !== 'cluster' && (hasLeftForm || asked.error !== null || isRefused(shown));
+  const main: DialogButton = isFormOnly
+    ? preview.button && {
+        ...preview.button,
+        variant: 'primary',
+        disabled: order === null,
+        onClick: () => setLeftForm(true),
+      }
+    : {
+        label: isPending ? 'Working…' : terms.verb,
+        variant: terms.variant ?? 'primary',
+        disabled: !mayRun || order === null,
+        testId: props.testId ?? 'work-run',
+        // The second click of a double click was meant for the button that stood here before.
+        ...(props.runsOnEnter ? { type: 'submit', form: formId } : { onClick: ({ detail }) => detail < 2 && run() }),
+      };
+  return (
+    <Dialog
+      {...frame}
+      onClose={stop ?? onClose}
+      size={terms.size}
+      note={stop ? 'The operation stops if you close or reload the window.' : isPending ? CONTINUES : terms.note}
+      aboveButtons={isPossible && consent.fields}
+      buttons={[
+        hasLeftForm ? back : props.formButton && { disabled: isPending, ...props.formButton, isAside: true },
+        stop ? { label: 'Stop', onClick: stop } : close(isPending || sending.isError ? 'Close' : 'Cancel'),
+        mayAskAgain && {
+          label: 'Check again',
+          needsEngine: true,
+          disabled: asked.isBusy || isPending,
+          onClick: startOver,
+        },
+        main && { ...main, needsEngine: true },
+      ]}
+    >
+      <div className={column}>
+        <FailureNote failure={sending.error} />
+        {sending.error !== null && remedy}
+        {props.runsOnEnter ? (
+          <form
+            id={formId}
+            className={column}
+            onSubmit={(event) => {
+              event.preventDefault();
+              run();
+            }}
+          >
+            {props.children}
+          </form>
+        ) : (
+          !hasLeftForm && !stop && props.children
+        )}
+        {asked.isBusy && (
+          <BusyIndicator className="justify-center py-8">
+            {preview?.busy ?? 'Checking without making changes…'}
+          </BusyIndicator>
+        )}
+        <FailureNote failure={asked.error} />
+        {sending.error === null && remedy}
+        {shown !== undefined && !stop && preview?.render(shown)}
+        {isPending && props.progress}
+        {terms.asksWhy && isPossible && !stop && <WhyField {...why} />}
+      </div>
+    </Dialog>
+  );
+}
+
+const CONTINUES = 'The operation continues if you close the dialog.';
+const column = 'grid grid-cols-[minmax(0,1fr)] gap-3';
+
+const operationIdOf = (result: unknown) => (result as { operationId?: string } | undefined)?.operationId ?? null;
+const isRefused = (shown: AnyPreview) => Boolean(shown?.refusals?.length);
+
+/** `isOutdated`: what is shown belongs to what was typed before. */
+function usePreviewOf<Order, Shown>(
+  order: Order | null,
+  preview: PreviewConfig<Order, Shown> | undefined,
+  { subject, enabled }: { subject: string; enabled: boolean },
+) {
+  const isWanted = order !== null && preview !== undefined;
+  const isTyped = preview?.follows === 'typing';
+  const { data, error, isPlaceholderData } = useQuery(
+    debouncedQuery(isTyped ? TYPING_MS : 0, {
+      queryKey: ['preview', subject],
+      queryFn: async ({ signal }: { signal: AbortSignal }) => ({
+        shown: isWanted ? await preview.ask(order, { signal }) : undefined,
+      }),
+      enabled: enabled && isWanted,
+      structuralSharing: false,
+      ...(isTyped && { placeholderData: keepPreviousData }),
+      ...(preview?.follows === 'cluster' && { refetchInterval: AGAIN_MS }),
+    }),
+  );
+  const shown = isWanted && error === null ? data?.shown : undefined;
+  return { shown, error, isOutdated: isPlaceholderData, isBusy: enabled && isWanted && !error && shown === undefined };
+}
+
+/** The ticks and the typed name. They count only for the `subject` and the terms for which they were given. */
+function useConsent({ accept = [], confirm }: Terms, subject: string) {
+  const blank = { subject, typed: '', ticked: [] as string[] };
+  const [given, setGiven] = useState(blank);
+  if (given.subject !== subject) setGiven(blank);
+  const { typed, ticked } = given;
+  const boxes = accept.filter((box) => box !== false);
+  const tick = (box: string, isOn: boolean) =>
+    setGiven({ ...given, ticked: isOn ? [...ticked, box] : ticked.filter((one) => one !== box) });
+  const isTicked = (box: object) => ticked.includes(JSON.stringify(box));
+  const fields = (
+    <>
+      {boxes.map((box) => (
+        <CheckField
+          key={box.label}
+          {...box}
+          checked={isTicked(box)}
+          onChange={(isOn) => tick(JSON.stringify(box), isOn)}
+        />
+      ))}
+      {confirm && (
+        <TextField
+          label={`Type ${confirm.called ?? confirm.name} to confirm${confirm.that ? ` that ${confirm.that}` : ''}`}
+          className="max-w-md"
+          problem={confirm.name.startsWith(typed) ? null : 'The text you typed does not match.'}
+          value={typed}
+          onChange={(event) => setGiven({ ...given, typed: event.target.value })}
+        />
+      )}
+    </>
+  );
+  return { typed, fields, isGiven: boxes.every(isTicked) && (!confirm || typed === confirm.name) };
+}
+
+function WhyField(field: ReturnType<FormFields<unknown>['field']>) {
+  return (
+    <TextField
+      label="Reason (optional, saved in the audit log)"
+      placeholder="ticket 4711"
+      maxLength={500}
+      className="max-w-md"
+      {...field}
+    />
+  );
+}

@@ -1,0 +1,183 @@
+/** A cluster file: its text to open, change and save; then its plan; then the progress of the apply. */
+import { skipToken, useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
+import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { MAX_CLUSTER_FILE_CHARACTERS } from '../../../electron/contract/cluster-file-format.ts';
+import {
+  describeSecretFiles,
+  type ClusterFilePlan,
+  type ClusterFileInput,
+  hasNothingToDo,
+} from '../../../electron/contract/cluster-files.ts';
+import type { ClusterView } from '../../../electron/contract/model.ts';
+import { describeToleratedLosses } from '../../../electron/contract/survival.ts';
+import { decodeText } from '../../../electron/contract/text-file.ts';
+import { useHosts } from '../../live/fleet.ts';
+import { calls } from '../../state/calls.ts';
+import { FailureNote } from '../../ui/failure-note.tsx';
+import { TextAreaField, TextField } from '../../ui/field.tsx';
+import { Collapsible } from '../../ui/collapsible.tsx';
+import { RefusalsAndWarnings } from '../../ui/objections.tsx';
+import { saveFile } from '../../ui/save-file.ts';
+import { ACCEPT_OUTAGE_LABEL, ChangeDialog, type PreviewConfig } from '../change-dialog.tsx';
+import { AddedHost } from '../hosts/host-answer.tsx';
+import { OrderedSteps } from '../ordered-steps.tsx';
+import { QuorumTable } from '../members/members-preview.tsx';
+import { PLAN_REMAINING_LABEL } from '../rollout/apply.tsx';
+import { PlanView } from '../rollout/plan-view.tsx';
+
+const EXAMPLE = 'name: orders\nhosts: [db1, db2, db3]\nsettings:\n  quota: 2GiB';
+
+/** `cluster`: its file is shown at first. null: the dialog begins empty. */
+export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView | null; onClose: () => void }) {
+  const written = useQuery(
+    calls.clusterFiles.write.queryOptions({ input: cluster === null ? skipToken : { clusterId: cluster.clusterId } }),
+  );
+  const [changed, setChanged] = useState<ClusterFileInput | null>(null);
+  const [problem, setProblem] = useState<string | null>(null);
+  const hosts = useHosts();
+  const file = changed ?? { text: written.data?.text ?? '', source: `${cluster?.name ?? 'cluster'}.yaml` };
+  const open = async (chosen: File | undefined) => {
+    if (chosen === undefined) return;
+    // No encoding takes more than four bytes for a character.
+    const bytes = new Uint8Array(await chosen.slice(0, 4 * MAX_CLUSTER_FILE_CHARACTERS + 8).arrayBuffer());
+    const text = decodeText(bytes);
+    const fits = text.length <= MAX_CLUSTER_FILE_CHARACTERS;
+    setProblem(fits ? null : `A cluster file must not exceed ${MAX_CLUSTER_FILE_CHARACTERS / 1000} kB.`);
+    if (fits) setChanged({ text, source: chosen.name });
+  };
+  const isEmpty = file.text.trim() === '';
+  return (
+    <ChangeDialog
+      onClose={onClose}
+      size="lg"
+      title={cluster === null ? 'Open a cluster file' : `Cluster file for ${cluster.name}`}
+      description="The file describes hosts, addresses, labels and settings, and contains no secrets. “Show the plan” lists the changes that would make the cluster match the file."
+      verb="Apply this plan"
+      retry={PLAN_REMAINING_LABEL}
+      formButton={{
+        label: 'Save as a file',
+        disabled: isEmpty,
+        onClick: () => saveFile(file.source, file.text, 'text/yaml'),
+      }}
+      order={isEmpty ? null : file}
+      preview={filePreview}
+      run={async (order, { shown: { newHosts, hash, deletes, stopsWrites, downgrade }, why }) =>
+        newHosts.length > 0
+          ? calls.clusterFiles.addHosts.call(order)
+          : calls.clusterFiles.apply.call({
+              ...order,
+              plan: hash ?? '',
+              confirmNames: deletes,
+              acceptOutage: stopsWrites,
+              acceptDowngrade: downgrade,
+              why,
+            })
+      }
+      isDone={(done) => !('waiting' in done) || done.waiting.length > 0}
+      renderResult={(done) => {
+        const host = 'waiting' in done && hosts.find(({ hostId }) => hostId === done.waiting[0]?.hostId);
+        return host && <AddedHost host={host} />;
+      }}
+      resultButtons={(done, { repeat }) => [
+        'waiting' in done && { label: 'Continue', variant: 'primary', onClick: repeat },
+      ]}
+    >
+      <FailureNote failure={written.error} />
+      <TextField
+        label="Open a file"
+        type="file"
+        problem={problem}
+        onChange={(event) => void open(event.target.files?.[0])}
+      />
+      <TextAreaField
+        label="Cluster file"
+        hint="Paths in the file refer to the computer where Synod runs, and must start with / or ~."
+        className="[&_textarea]:h-[44vh]"
+        placeholder={cluster === null ? EXAMPLE : ''}
+        maxLength={MAX_CLUSTER_FILE_CHARACTERS}
+        value={file.text}
+        onChange={(event) => setChanged({ ...file, text: event.target.value })}
+      />
+    </ChangeDialog>
+  );
+}
+
+/** New hosts come into the fleet first. Then the file is planned again. */
+const filePreview: PreviewConfig<ClusterFileInput, ClusterFilePlan> = {
+  button: { label: 'Show the plan' },
+  ask: calls.clusterFiles.plan.call,
+  render: (plan) => <FilePlanView plan={plan} />,
+  terms: (plan) => {
+    const { newHosts, deletes, stopsWrites } = plan;
+    const frame = { title: `Plan for ${plan.name}`, size: 'xl' } as const;
+    if (hasNothingToDo(plan)) return { ...frame, mayRun: false };
+    if (newHosts.length > 0) return { ...frame, verb: `Add ${plural(newHosts.length, 'host')} to the fleet` };
+    const that = `${deletes.length === 1 ? 'its' : 'their'} data will be deleted`;
+    return {
+      ...frame,
+      variant: stopsWrites ? 'dangerSolid' : deletes.length > 0 ? 'danger' : 'primary',
+      accept: [stopsWrites && { label: ACCEPT_OUTAGE_LABEL }],
+      confirm: deletes.length > 0 && { name: deletes.join(', '), that },
+      asksWhy: true,
+    };
+  },
+};
+
+/** What applying a cluster file does: objections, new hosts, and the steps with their usual previews. */
+function FilePlanView({ plan }: { plan: ClusterFilePlan }) {
+  const { name, newHosts, steps, onHosts, refusals } = plan;
+  return (
+    <div className="grid gap-3" data-testid="file-plan">
+      <RefusalsAndWarnings refusals={refusals} warnings={plan.warnings} remedies={plan.remedies} />
+      {refusals.length === 0 && hasNothingToDo(plan) && (
+        <p className="font-semibold">Nothing to do: {name} already matches the file.</p>
+      )}
+      {describeToleratedLosses(plan).map((text) => (
+        <p key={text} className="text-dim">
+          {text}
+        </p>
+      ))}
+      {newHosts.length > 0 && (
+        <section aria-label="New hosts">
+          <h3 className="mb-1 text-xs font-semibold text-dim">Hosts to add to the fleet (not checked yet)</h3>
+          <ul className="rounded-lg border border-line bg-bg">
+            {newHosts.map(({ name: host, login, fingerprint }) => (
+              <li key={host} className="border-line px-3 py-1.5 [overflow-wrap:anywhere] not-first:border-t">
+                <b className="font-medium">{host}</b> <span className="text-dim">{login}</span>{' '}
+                <span className="font-mono text-xs text-faint">{fingerprint}</span>
+              </li>
+            ))}
+          </ul>
+        </section>
+      )}
+      {steps.length > 0 && (
+        <ol aria-label="Changes" className="rounded-lg border border-line">
+          {steps.map(({ title, runs, quorums }, at) => (
+            <li key={title} className="border-line px-3 py-2 not-first:border-t">
+              <h3 className="font-medium [overflow-wrap:anywhere]">
+                {at + 1}. {title}
+              </h3>
+              {runs.length > 0 && (
+                <Collapsible title="Details">
+                  <div className="grid gap-3">
+                    {quorums.length > 0 && <QuorumTable quorums={quorums} />}
+                    <OrderedSteps runs={runs} />
+                  </div>
+                </Collapsible>
+              )}
+            </li>
+          ))}
+        </ol>
+      )}
+      {[...new Set(describeSecretFiles(plan))].map((text) => (
+        <p key={text} className="[overflow-wrap:anywhere]">
+          {text}
+        </p>
+      ))}
+      {onHosts !== null && refusals.length === 0 && (
+        <PlanView plan={{ ...onHosts, runs: [], warnings: [], remedies: [], survival: [] }} />
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,149 @@
+/** Fields for node, host, data folder and ports, as far as the change needs them. */
+import type { MembersChange } from '../../../electron/contract/members.ts';
+import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
+import { useHosts } from '../../live/fleet.ts';
+import { CheckField } from '../../ui/check-field.tsx';
+import { SelectField, TextField } from '../../ui/field.tsx';
+import { Collapsible } from '../../ui/collapsible.tsx';
+import { useForm } from '../../ui/use-form.ts';
+import { folderProblem, portProblem } from '../field-problems.ts';
+import { NodePortFields } from '../port-field.tsx';
+
+const nodeLabels = { add: '', remove: 'Node to remove', replace: 'Node to replace', move: 'Node to move' };
+
+export function MembersFormView({ form, cluster }: { form: MembersForm; cluster: ClusterView }) {
+  const { kind, values: fields, set } = form;
+  const hosts = useHosts();
+  const nameOf = (hostId: string) => hosts.find((host) => host.hostId === hostId)?.name ?? hostId;
+  const replaced = kind === 'replace' ? cluster.nodes.find((node) => node.nodeId === fields.nodeId) : undefined;
+  const isOwn = (host: HostView) => host.hostId === replaced?.hostId;
+  // An interrupted change is continued on the host of its node, which does not vote yet.
+  const free = hosts.filter(
+    (host) => isOwn(host) || cluster.nodes.every((node) => node.hostId !== host.hostId || node.standing !== 'voter'),
+  );
+  const oldFolder = kind === 'replace' && replaced?.hostId === fields.hostId ? replaced.dataFolder : undefined;
+  return (
+    <div className="grid gap-3">
+      {isAboutNode(kind) && (
+        <SelectField
+          label={nodeLabels[kind]}
+          value={fields.nodeId}
+          onChange={(event) => set({ nodeId: event.target.value, hostId: '' })}
+          options={[
+            { value: '', label: 'select…' },
+            ...cluster.nodes.map((node) => ({
+              value: node.nodeId,
+              label: `${node.name} on ${nameOf(node.hostId)}, ${node.condition}`,
+            })),
+            ...(kind === 'remove' ? cluster.leaving : []).map((node) => ({
+              value: node.nodeId,
+              label: `${node.name} on ${nameOf(node.hostId)}, removed, but its files are still on the host`,
+            })),
+          ]}
+        />
+      )}
+      {bringsNode(kind) && free.length === 0 && (
+        <p className="rounded-lg border border-line bg-bg px-3 py-2.5 text-dim">
+          {kind === 'replace' && fields.nodeId === ''
+            ? 'Every host in the fleet already has a node of this cluster. You can still select a node and replace it on the same host.'
+            : 'Every host in the fleet already has a node of this cluster. Add a host first.'}
+        </p>
+      )}
+      {bringsNode(kind) && free.length > 0 && (
+        <SelectField
+          label="Host for the new node"
+          {...form.field('hostId')}
+          options={[
+            { value: '', label: 'select…' },
+            ...free.map((host) => optionOf(host, isOwn(host) ? `, the host of ${replaced?.name}` : '')),
+          ]}
+        />
+      )}
+      {kind === 'move' && <FolderField form={form} />}
+      {bringsNode(kind) && (
+        <Collapsible title="Data directory and ports" testId="more-of-node">
+          <div className="grid gap-3">
+            <FolderField form={form} kept={fields.isStandardFolder ? undefined : oldFolder} />
+            {oldFolder !== undefined && fields.folder === '' && (
+              <CheckField
+                label={`Use the default directory instead of ${oldFolder}`}
+                {...form.check('isStandardFolder')}
+              />
+            )}
+            <NodePortFields placeholder="same as other nodes" ports={fields} onChange={form.set} />
+          </div>
+        </Collapsible>
+      )}
+    </div>
+  );
+}
+
+function optionOf({ hostId, name, address, reachability }: HostView, more: string): { value: string; label: string } {
+  return {
+    value: hostId,
+    label: `${name}, ${address}${['reachable', 'unknown'].includes(reachability.state) ? '' : ` (${reachability.state})`}${more}`,
+  };
+}
+
+/** `kept`: the folder that an empty field means, if that is not the standard one. */
+function FolderField({ form, kept }: { form: MembersForm; kept?: string | undefined }) {
+  return (
+    <TextField
+      label={form.kind === 'move' ? 'New data directory' : 'Data directory'}
+      placeholder={kept ?? 'default'}
+      hint="An absolute path. The directory must exist."
+      {...form.field('folder')}
+    />
+  );
+}
+
+export type MembersKind = MembersChange['kind'];
+
+const blank = { nodeId: '', hostId: '', folder: '', peerPort: '', clientPort: '', isStandardFolder: false };
+type MembersFields = typeof blank;
+
+type MembersForm = ReturnType<typeof useMembersForm>;
+
+/** The form for a change of members, and the request that it produces. */
+export function useMembersForm(kind: MembersKind, { clusterId, nodes }: ClusterView, nodeId: string) {
+  const joining = bringsNode(kind) ? nodes.find(({ standing }) => standing !== 'voter') : undefined;
+  const initial = { ...blank, nodeId, hostId: joining?.hostId ?? '', folder: joining?.dataFolder ?? '' };
+  const form = useForm(initial, (values, reject) => {
+    reject('folder', folderProblem(values.folder));
+    reject('peerPort', portProblem(values.peerPort));
+    reject('clientPort', portProblem(values.clientPort));
+    return changeOf(kind, clusterId, values);
+  });
+  return { ...form, kind };
+}
+
+/** Whether the change concerns an existing node. */
+function isAboutNode(kind: MembersKind): boolean {
+  return kind !== 'add';
+}
+
+/** Whether the change puts a new node on a host. */
+function bringsNode(kind: MembersKind): boolean {
+  return kind === 'add' || kind === 'replace';
+}
+
+function changeOf(kind: MembersKind, clusterId: string, fields: MembersFields): MembersChange | null {
+  const { nodeId, hostId, folder, peerPort, clientPort } = fields;
+  if ((isAboutNode(kind) && nodeId === '') || (bringsNode(kind) && hostId === '')) return null;
+  const dataFolder = folder === '' ? null : folder;
+  const newNode = { hostId, dataFolder, peerPort: portOf(peerPort), clientPort: portOf(clientPort) };
+  switch (kind) {
+    case 'add':
+      return { kind, clusterId, ...newNode };
+    case 'remove':
+      return { kind, clusterId, nodeId };
+    case 'replace':
+      return { kind, clusterId, nodeId, ...newNode, keepsDisk: !fields.isStandardFolder };
+    case 'move':
+      return { kind, clusterId, nodeId, dataFolder };
+  }
+}
+
+function portOf(port: string): number | null {
+  return port === '' ? null : Number(port);
+}

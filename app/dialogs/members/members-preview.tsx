@@ -1,0 +1,40 @@
+/** The preview of a change of members: refusals, warnings, the quorum at each stage, and the steps. */
+import type { ReactNode } from 'react';
+import type { MembersPreview, QuorumAtStage } from '../../../electron/contract/members.ts';
+import { describeToleratedLosses } from '../../../electron/contract/survival.ts';
+import { type Columns } from '../../../electron/contract/tables.ts';
+import { cn } from '../../ui/class-names.ts';
+import { RefusalsAndWarnings } from '../../ui/objections.tsx';
+import { Table } from '../../ui/table.tsx';
+import { OrderedSteps } from '../ordered-steps.tsx';
+
+export function MembersPreviewView({ preview }: { preview: MembersPreview }) {
+  return (
+    <div className="grid gap-3" data-testid="members-preview">
+      <RefusalsAndWarnings refusals={preview.refusals} warnings={preview.warnings} remedies={preview.remedies} />
+      <QuorumTable quorums={preview.quorums} />
+      {describeToleratedLosses(preview).map((text) => (
+        <p key={text} className="text-dim">
+          {text}
+        </p>
+      ))}
+      <OrderedSteps runs={preview.runs} />
+    </div>
+  );
+}
+
+export function QuorumTable({ quorums }: { quorums: readonly QuorumAtStage[] }) {
+  return <Table isBoxed className="tabular-nums" rows={quorums} columns={quorumColumns} />;
+}
+
+const quorumColumns: Columns<QuorumAtStage, ReactNode> = {
+  quorum: (one) => one.when,
+  voters: (one) => one.voters,
+  needed: (one) => one.size,
+  working: (one) => one.working,
+  'further failures': ({ tolerates }) => (
+    <span className={cn(tolerates < 0 && 'font-semibold text-bad', tolerates === 0 && 'text-warn')}>
+      {tolerates < 0 ? 'writes stop' : `${tolerates || 'none'} tolerated`}
+    </span>
+  ),
+};

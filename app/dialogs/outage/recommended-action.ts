@@ -1,0 +1,112 @@
+/** The engine's way out as a line and buttons, for a cluster's status band and its card. */
+import type { Runbook } from '../../../cluster-node/shared/contract/common/runbooks.ts';
+import { formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { type ClusterView, mayBeActiveFault } from '../../../electron/contract/model.ts';
+import type { Remedy } from '../../../electron/contract/remedies.ts';
+import { goTo } from '../../route/router.ts';
+import { type RemedyAction, remedyActionsOf } from '../remedy-actions.ts';
+import { openActionDialog } from '../requests.ts';
+import { isTrialDown } from './restart-trial.tsx';
+
+type MarkedAction = RemedyAction & { readonly testId: string };
+
+export interface RecommendedAction {
+  /** null: no cause is known. */
+  readonly cause: string | null;
+  readonly nextStep: string | null;
+  readonly actions: readonly MarkedAction[];
+  readonly runbook: Runbook | undefined;
+}
+
+/** More would not be read in an emergency. */
+const MAX_ACTIONS = 2;
+/** What fits into a line of the smaller windows. */
+const MAX_CHARACTERS = 130;
+const TRIAL_DOWN = 'The trial hosts are not running. They stop when this computer restarts, but keep their data.';
+const TEST_IDS: Partial<Record<Remedy['kind'], string>> = { healFaults: 'heal-all', recoverCluster: 'outage-recover' };
+
+export function recommendedActionFor(cluster: ClusterView): RecommendedAction {
+  const { diagnoses = [], health, wayOut, change, hasLostMajority } = cluster;
+  if (isTrialDown(cluster)) return { cause: TRIAL_DOWN, nextStep: 'Start the hosts.', actions: [], runbook: undefined };
+  const remedies = wayOut?.remedies ?? [];
+  const isOfChange = wayOut?.isOfChange === true;
+  const always: Remedy[] = [
+    ...(cluster.faults.some(mayBeActiveFault) ? [{ kind: 'healFaults' } as const] : []),
+    ...(hasLostMajority && change?.state !== 'blocking' ? [{ kind: 'recoverCluster' } as const] : []),
+  ];
+  const actions = [
+    ...(isOfChange ? unfinishedChangeActions(cluster) : marked(remedies, cluster).slice(0, MAX_ACTIONS)),
+    ...marked(always, cluster),
+  ];
+  const { overload } = health;
+  if (
+    overload &&
+    health.level === 'ok' &&
+    !wayOut &&
+    !change &&
+    cluster.unfinished.length === 0 &&
+    actions.length === 0
+  ) {
+    const run = () => goTo({ screen: 'host', hostId: overload.hostIds[0] ?? '', tab: 'overview' });
+    const action = {
+      label: overload.hostIds.length === 1 ? 'Go to the host' : 'Go to the first host',
+      run,
+      testId: 'busy-host',
+    };
+    return {
+      cause: overload.text,
+      nextStep: overload.nextStep,
+      actions: [action, ...marked([{ kind: 'showClients' }], cluster)],
+      runbook: undefined,
+    };
+  }
+  return {
+    cause: causeOf(diagnoses.map(({ cause }) => cause)),
+    nextStep: wayOut?.nextStep ?? null,
+    actions: actions.filter(({ label }, at) => actions.findIndex((one) => one.label === label) === at),
+    runbook: hasLostMajority
+      ? 'majority-lost'
+      : [...remedies, ...(health.remedies ?? [])].find((one) => one.runbook)?.runbook,
+  };
+}
+
+/** "Continue" and "Abandon" for a change that is interrupted or not applied. */
+export function unfinishedChangeActions(cluster: ClusterView): MarkedAction[] {
+  const { state, remedies = [] } = cluster.change ?? {};
+  const firstOf = (isAbandon: boolean) =>
+    remedyActionsOf(
+      remedies.filter(({ kind }) => (kind === 'abandonChange') === isAbandon),
+      cluster,
+    ).slice(0, 1);
+  return [
+    ...firstOf(false).map((action) => ({
+      ...action,
+      label: state === 'maintenance' ? 'End the maintenance…' : 'Continue…',
+      testId: 'change-continue',
+    })),
+    ...firstOf(true).map((action) => ({ ...action, label: 'Abandon…', testId: 'change-abandon' })),
+  ];
+}
+
+/** Nodes that are to be started share one button. */
+function marked(remedies: readonly Remedy[], cluster: ClusterView): MarkedAction[] {
+  const { clusterId, nodes } = cluster;
+  const toStart = nodes.filter(({ name }) => remedies.some(({ kind, node }) => kind === 'startNode' && node === name));
+  const nodeIds = toStart.map(({ nodeId }) => nodeId);
+  const label = `Start ${formatList(toStart.map(({ name }) => name))}…`;
+  const firstStart = remedies.find(({ kind }) => kind === 'startNode');
+  return remedyActionsOf(
+    remedies.filter((one) => one.kind !== 'startNode' || one === firstStart),
+    cluster,
+  ).map(({ kind, ...action }) =>
+    kind === 'startNode' && toStart.length > 1
+      ? { label, run: () => openActionDialog({ kind: 'nodesStart', clusterId, nodeIds }), testId: 'outage-end' }
+      : { ...action, testId: TEST_IDS[kind] ?? 'remedy' },
+  );
+}
+
+function causeOf([first, ...others]: readonly string[]): string | null {
+  if (first === undefined) return null;
+  const all = [first, ...others].join(' ');
+  return others.length === 0 || all.length <= MAX_CHARACTERS ? all : `${first} Other problems: ${others.length}.`;
+}

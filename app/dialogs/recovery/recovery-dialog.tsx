@@ -1,0 +1,137 @@
+/** Recovers a cluster from a lost majority: the account of the loss, the confirmation, then the progress. */
+import { useState } from 'react';
+import type { DataLossReport, RecoveredNode } from '../../../electron/contract/recovery.ts';
+import { recoveredColumns } from '../../../electron/contract/tables.ts';
+import { useCluster } from '../../live/fleet.ts';
+import { calls } from '../../state/calls.ts';
+import { Button } from '../../ui/button.tsx';
+import { CheckField } from '../../ui/check-field.tsx';
+import { RefusalsAndWarnings } from '../../ui/objections.tsx';
+import { Table } from '../../ui/table.tsx';
+import { ChangeDialog } from '../change-dialog.tsx';
+import { OrderedSteps } from '../ordered-steps.tsx';
+import { type ClusterDialogProps } from '../requests.ts';
+
+export function RecoveryDialog({ clusterId, onClose }: { clusterId: string; onClose: () => void }) {
+  const cluster = useCluster(clusterId);
+  return cluster && <RecoveryOf key={cluster.clusterId} cluster={cluster} onClose={onClose} />;
+}
+
+function RecoveryOf({ cluster: { clusterId, name, remedies }, onClose }: ClusterDialogProps) {
+  const unfinished = remedies?.find(({ command }) => command)?.command;
+  const [without, setWithout] = useState(unfinished?.kind === 'recover' ? unfinished.without : []);
+  const [disksSuffice, setDisksSuffice] = useState(false);
+  return (
+    <ChangeDialog
+      onClose={onClose}
+      size="lg"
+      title={`Recover ${name}`}
+      description="Use recovery when a majority of the nodes is permanently lost. If you can bring the lost nodes back, do that instead."
+      verb="Recover"
+      variant="dangerSolid"
+      confirm={{ name }}
+      asksWhy
+      order={{ clusterId, without }}
+      preview={{
+        ask: calls.recoveries.preview.call,
+        busy: 'Reading the disks without making changes…',
+        terms: ({ title, losesAll }) => ({
+          title,
+          accept: losesAll ? [{ label: 'Accept the loss of the current data' }] : [],
+        }),
+        render: (found) => (
+          <div className="grid gap-3" data-testid="recovery-preview">
+            <NodesLeft nodes={found.nodes} without={without} onWithout={setWithout} />
+            {found.account !== null && <AccountView account={found.account} />}
+            <RefusalsAndWarnings {...found} />
+            {found.refusals.length === 0 && <OrderedSteps runs={found.runs} />}
+            {found.refusals.length === 0 && found.savesMemory && !found.losesAll && (
+              <CheckField
+                label="Continue even if writes that exist only in memory cannot be saved"
+                hint="A running node holds writes that are on none of the remaining disks. Synod tries to save them first, and by default stops the recovery if it cannot. If you continue instead, those writes are lost."
+                checked={disksSuffice}
+                onChange={setDisksSuffice}
+              />
+            )}
+          </div>
+        ),
+      }}
+      run={(
+        order,
+        { shown: { nodes, consent, losesAll, savesMemory, downgrade: acceptDowngrade }, confirmName, why },
+      ) => {
+        const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
+        const acceptLoss = losesAll || (savesMemory && disksSuffice);
+        return calls.recoveries.run.call({
+          ...order,
+          survivors,
+          acceptLoss,
+          acceptDowngrade,
+          consent,
+          confirmName,
+          why,
+        });
+      }}
+    />
+  );
+}
+
+/** What is left of each node, and the account of the loss. `without`: ids of the nodes that the operator leaves out. */
+function NodesLeft(props: {
+  nodes: readonly RecoveredNode[];
+  without: readonly string[];
+  onWithout: (nodeIds: string[]) => void;
+}) {
+  const { nodes, without, onWithout } = props;
+  // The buttons stand beside what they change.
+  const { afterwards, ...facts } = recoveredColumns;
+  const hasChoice = nodes.filter(({ survives }) => survives).length > 1;
+  return (
+    <Table
+      isBoxed
+      className="whitespace-nowrap"
+      rows={nodes}
+      columns={{ ...facts, afterwards }}
+      classes={{ node: 'font-medium', disk: 'whitespace-normal [overflow-wrap:anywhere]' }}
+      keyOf={(one) => one.nodeId}
+      rowClass={(one) => one.disk !== 'read' && 'text-dim'}
+      renderActions={({ nodeId, survives }) =>
+        without.includes(nodeId) ? (
+          <Button size="sm" onClick={() => onWithout(without.filter((one) => one !== nodeId))}>
+            Keep
+          </Button>
+        ) : (
+          survives &&
+          hasChoice && (
+            <Button size="sm" onClick={() => onWithout([...without, nodeId])}>
+              Exclude
+            </Button>
+          )
+        )
+      }
+    />
+  );
+}
+
+function AccountView({ account }: { account: DataLossReport }) {
+  return (
+    <section aria-label="Data loss report">
+      <h3 className="mb-1 text-xs font-semibold text-dim">Data loss report</h3>
+      <dl className="grid grid-cols-[max-content_1fr] gap-x-4 gap-y-1.5 rounded-lg border border-line bg-bg px-3 py-2">
+        {account.entries.map(({ label, text, details }) => (
+          <div key={label} className="contents">
+            <dt className="font-medium">{label}</dt>
+            <dd className="min-w-0 [overflow-wrap:anywhere]">
+              {text}
+              {details.map((line) => (
+                <div key={line} className="font-mono text-xs text-dim">
+                  {line}
+                </div>
+              ))}
+            </dd>
+          </div>
+        ))}
+      </dl>
+    </section>
+  );
+}

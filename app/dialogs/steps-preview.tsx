@@ -1,0 +1,33 @@
+import type { Failure } from '../../electron/contract/model.ts';
+import type { PlannedStepsRequest } from '../../electron/contract/planned-steps.ts';
+import { calls } from '../state/calls.ts';
+import { failureOf } from '../state/failure.ts';
+import { Collapsible } from '../ui/collapsible.tsx';
+import { MessageList } from '../ui/message-list.tsx';
+import type { PreviewConfig } from './change-dialog.tsx';
+import { OrderedSteps } from './ordered-steps.tsx';
+
+/** For a change that has only its steps to show. A half typed order shows none, and running it says what is wrong. */
+export const stepsPreview: PreviewConfig<
+  PlannedStepsRequest,
+  { runs: string[]; refusals?: string[] | undefined; warnings?: string[] | undefined; failure?: Failure }
+> = {
+  ask: (order, options) =>
+    calls.plans.steps.call(order, options).catch((error: unknown) => ({ runs: [], failure: failureOf(error) })),
+  follows: 'typing',
+  render: ({ runs, refusals = [], warnings = [], failure }) =>
+    refusals.length > 0 ? (
+      <MessageList tone="refusal" items={refusals} />
+    ) : failure === undefined || failure.kind === 'badInput' ? (
+      <>
+        {runs.length > 0 && (
+          <Collapsible title="Steps">
+            <OrderedSteps runs={runs} />
+          </Collapsible>
+        )}
+        <MessageList tone="warning" items={warnings} />
+      </>
+    ) : (
+      <p className="text-dim">Could not preview the steps: {failure.message}</p>
+    ),
+};

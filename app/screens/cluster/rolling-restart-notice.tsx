@@ -1,0 +1,53 @@
+import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
+import type { ClusterView, NodeView } from '../../../electron/contract/model.ts';
+import { inRestartOrder } from '../../../electron/shared/restart-order.ts';
+import { MessageList } from '../../ui/message-list.tsx';
+import { Swatch } from '../../ui/swatch.tsx';
+
+/** A node whose host does not answer is not restarted at all. */
+const OUT = new Set<NodeView['condition']>(['minority', 'paused', 'stopped', 'failed', 'starting']);
+
+/** Explains a restart of all nodes one by one: the order, and how many failures the quorum tolerates meanwhile. */
+export function RollingRestartNotice({ cluster }: { cluster: ClusterView }) {
+  const { nodes, leader, quorum } = cluster;
+  const order = inRestartOrder(nodes, ({ nodeId, condition }) => ({
+    works: !OUT.has(condition),
+    leads: nodeId === leader?.nodeId,
+  }));
+  const left = quorum.working - 1 - quorum.size;
+  const warning =
+    quorum.voters - 1 < quorum.size
+      ? `The cluster has only ${plural(quorum.voters, 'voter')}, so writes stop while a node restarts.`
+      : left < 0
+        ? `With only ${quorum.working} of ${quorum.voters} nodes working, a restart would leave no quorum. Synod therefore refuses to restart the nodes.`
+        : null;
+  return (
+    <>
+      <MessageList items={warning === null ? [] : [warning]} tone="warning" />
+      <ol className="flex flex-wrap gap-x-2 gap-y-1 rounded-lg border border-line bg-bg px-3 py-2" aria-label="Order">
+        {order.map((node, at) => (
+          <li key={node.nodeId} className="flex items-center gap-1.5">
+            {at > 0 && (
+              <span aria-hidden className="text-faint">
+                →
+              </span>
+            )}
+            <Swatch memberSlot={node.memberSlot} />
+            {node.name}
+            {node.nodeId === leader?.nodeId && (
+              <span className="text-xs text-faint">leader, transfers leadership before restarting</span>
+            )}
+          </li>
+        ))}
+      </ol>
+      <p className="text-dim">
+        Each node must catch up before the next one restarts.{' '}
+        {warning === null &&
+          (left === 0
+            ? 'During each restart, the cluster keeps running but cannot tolerate a node failure. '
+            : `During each restart, the cluster keeps running and tolerates ${plural(left, 'node failure')}. `)}
+        If a node fails to start or catch up, the remaining nodes are not restarted.
+      </p>
+    </>
+  );
+}

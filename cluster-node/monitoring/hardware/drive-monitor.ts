@@ -1,0 +1,103 @@
+/** Follows the readings of a host's drives, and keeps what is known of them over restarts. */
+import type * as z from 'zod';
+import type { DriveBaseline } from '../../shared/contract/host/hardware.ts';
+import { DRIVES_FRESH_MS, type DriveReading, type HostReport } from '../../shared/contract/host/host-report.ts';
+import { formatDuration } from '../../shared/contract/common/wording.ts';
+import type { HostProblem } from '../../shared/judgement/host-problems.ts';
+import { jsonCodec, StateFile } from '../../storage/state-file.ts';
+import type { DriveSource } from './drive-source.ts';
+import {
+  acceptDriveBaselines,
+  updateKnownDrives,
+  driveProblems,
+  type KnownDrive,
+  savedDrivesSchema,
+} from './known-drives.ts';
+
+export interface DriveMonitorParts {
+  readonly source: DriveSource | null;
+  readonly keptPath: string;
+  /** Monotonic. */
+  readonly nowMs: () => number;
+}
+
+export class DriveMonitor {
+  reasons: readonly HostProblem[] = [];
+  readonly #parts: DriveMonitorParts;
+  readonly #file: StateFile<z.infer<typeof savedDrivesSchema>>;
+  readonly #loaded: Promise<void>;
+  #known: readonly KnownDrive[] = [];
+  #reading: DriveReading | null = null;
+  #newsAtMs: number;
+
+  constructor(parts: DriveMonitorParts) {
+    this.#parts = parts;
+    this.#newsAtMs = parts.nowMs();
+    this.#file = new StateFile(parts.keptPath, jsonCodec(savedDrivesSchema));
+    // Without a usable file, the next reading is the baseline.
+    this.#loaded = this.#file.read().then((kept) => this.#know(kept?.drives ?? []));
+  }
+
+  /** Rejects if the source does. */
+  async poll(): Promise<void> {
+    await this.#loaded;
+    const reading = await this.#parts.source?.read();
+    if (reading === undefined || reading.atUnixMs === this.#reading?.atUnixMs) return;
+    this.#reading = reading;
+    this.#newsAtMs = this.#parts.nowMs();
+    this.#know(updateKnownDrives(this.#known, reading));
+    // Findings must not wait for a disk that may be the sick one. The next reading tries again.
+    if (this.#known.length > 0) void this.#keep();
+  }
+
+  /** Rejects if the new baselines cannot be written. */
+  async accept(seen: Readonly<Record<string, DriveBaseline>>): Promise<void> {
+    await this.#loaded;
+    this.#know(acceptDriveBaselines(this.#known, seen, Date.now()));
+    await this.#keep();
+  }
+
+  /** So that one loss is one alert. The drive keeps its baseline, in case it comes back. */
+  noteLostByArray(serial: string): void {
+    const lost = this.#known.find(({ drive }) => drive.serial === serial);
+    if (lost === undefined || lost.isLostByArray) return;
+    this.#know(this.#known.map((one) => (one === lost ? { ...one, isLostByArray: true } : one)));
+    void this.#keep();
+  }
+
+  /** The drives that have answered lately. */
+  get fresh(): DriveReading['found'] {
+    return this.#isStale ? [] : (this.#reading?.found.filter(({ unknown }) => unknown === null) ?? []);
+  }
+
+  get report(): HostReport['smart'] {
+    return {
+      readAtUnixMs: this.#reading?.atUnixMs ?? null,
+      drives: this.fresh.length,
+      unknown: this.#whyUnknown(),
+      isOverdue: this.#parts.source?.kind === 'timer' && this.#isStale,
+    };
+  }
+
+  get #isStale(): boolean {
+    return this.#parts.nowMs() - this.#newsAtMs > DRIVES_FRESH_MS;
+  }
+
+  #whyUnknown(): string | null {
+    if (this.#parts.source === null)
+      return 'only root can read SMART data, and only the system installation mode reads it on a timer';
+    if (this.#isStale) return `SMART data has not been read for more than ${formatDuration(DRIVES_FRESH_MS)}`;
+    if (this.#reading === null) return 'SMART data has not been read yet';
+    const unread = this.#reading.found.find(({ unknown }) => unknown !== null);
+    return this.#reading.unknown ?? (unread ? `${unread.device}: ${unread.unknown}` : null);
+  }
+
+  #know(known: readonly KnownDrive[]): void {
+    this.#known = known;
+    this.reasons = known.flatMap(driveProblems);
+  }
+
+  #keep(): Promise<void> {
+    return this.#file.write({ formatVersion: 1, drives: [...this.#known] });
+  }
+}

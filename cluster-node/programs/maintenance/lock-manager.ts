@@ -1,0 +1,231 @@
+/**
+ * Takes and releases the cluster's turn for maintenance or a planned stop. A node has the turn once a majority of the voters, itself not
+ * counted, has granted it on disk. Each grants one turn at a time, so two nodes never have it together. The same majority
+ * proves that it works, and is the quorum that remains.
+ *
+ * The turn is not in the log: clients never see it, a full quota does not block it, and earlier releases need not execute it.
+ */
+import { type Configuration, type Member, majorityOf } from '../../shared/contract/cluster/configuration.ts';
+import type {
+  MaintenanceLock,
+  MaintenanceLockMessage,
+  LockRefusal,
+  LockResult,
+  LockRequest,
+} from '../../shared/contract/services/maintenance.ts';
+import type { MaintenanceLockFile } from './lock-file.ts';
+import { type LockReplies, lockRefusalOf, describeNotInSync, heldLocksIn } from './lock-rules.ts';
+
+type Ask = Extract<MaintenanceLockMessage, { kind: 'ask' }>;
+type Answer = Extract<MaintenanceLockMessage, { kind: 'answer' }>;
+/** Ends the wait for further answers. */
+type IsEnough = (answers: LockReplies) => boolean;
+
+export interface MaintenanceLockManagerParts {
+  readonly cluster: string;
+  readonly self: Pick<Member, 'memberSlot' | 'nodeId'>;
+  readonly note: MaintenanceLockFile;
+  readonly configuration: () => Configuration;
+  readonly isConnected: (member: number) => boolean;
+  readonly send: (to: number, message: MaintenanceLockMessage) => void;
+  /** Whether this node votes and has caught up. */
+  readonly works: (isStop: boolean) => Promise<boolean>;
+  /** 0: none. */
+  readonly leader: () => number;
+  readonly stepDown: () => void;
+  readonly newId: () => string;
+}
+
+export const LOCK_REPLY_TIMEOUT_MS = 3000;
+const TELL_MS = 1000;
+/** A turn near its end is not passed on, or the nodes would keep it alive between them. */
+const MIN_REPORTED_MS = 5000;
+/** Each hand-over makes writes wait, also one that fails. */
+const STEP_DOWN_AGAIN_MS = 10_000;
+const LEADER_POLLS = 50;
+const LEADER_POLL_MS = 100;
+
+export class MaintenanceLockManager {
+  readonly #parts: MaintenanceLockManagerParts;
+  readonly #asked = new Map<string, (from: number, answer: Answer) => void>();
+  #isBusy = false;
+  #reportedAtMs = -Infinity;
+  #steppedDownAtMs = -Infinity;
+
+  constructor(parts: MaintenanceLockManagerParts) {
+    this.#parts = parts;
+  }
+
+  /** The turn for maintenance. That of a stop concerns only those who ask for another. */
+  get turn(): MaintenanceLock | null {
+    const { turn } = this.#parts.note;
+    return turn?.isStop ? null : turn;
+  }
+
+  /** The slot of the member in maintenance; 0: none. */
+  get holder(): number {
+    return this.#member(this.turn?.nodeId)?.memberSlot ?? 0;
+  }
+
+  /** For a node that has the turn, this checks again that it may go down, and extends the turn. */
+  take(nodeId: string, { forMs, allowsDegraded, isStop }: LockRequest): Promise<LockResult> {
+    const { cluster, configuration, newId, leader } = this.#parts;
+    return this.#alone(nodeId, async (member) => {
+      const judge = (answers: LockReplies) =>
+        lockRefusalOf(
+          { cluster, configuration: configuration(), member, allowsDegraded, isStop },
+          this.#current(answers),
+        );
+      // A frozen member must not delay each stop of the others.
+      const isEnough = isStop ? (answers: LockReplies) => judge(answers) === null : undefined;
+      // Asking first keeps a host that only waits from writing to disks and from silencing anything.
+      const before = await this.#ask({ isStop }, isEnough);
+      const obstacle = judge(before);
+      if (obstacle) return obstacle;
+      const held = heldLocksIn(this.#current(before)).filter((lock) => !lock.isStop);
+      const replaces = heldLocksIn(before).map(({ turnId }) => turnId);
+      const remainingMs = Math.max(forMs, ...held.map((lock) => lock.remainingMs));
+      // An extension gets a new id: the call that began the turn may still fail on another node, and then ends its id.
+      const grant = { turnId: newId(), nodeId, remainingMs, ...(isStop && held.length === 0 && { isStop }) };
+      const led = leader() === member.memberSlot;
+      let refusal = judge(await this.#ask({ grant, replaces, isStop }, isEnough));
+      // After a hand-over, the others must also work under the new leader.
+      if (!isStop) refusal ??= (await this.#awaitOtherLeader(member)) ?? (led ? judge(await this.#ask({})) : null);
+      if (refusal === null) await this.#end(replaces, isStop ? this.#isMajority : undefined);
+      else if (held.length === 0) await this.#end([grant.turnId]);
+      return refusal ?? { kind: 'done', isChanged: held.length === 0, turnId: grant.turnId };
+    });
+  }
+
+  /** Without the turns that have ended. A node that was down at the end of its own still names it. */
+  #current(answers: LockReplies): LockReplies {
+    const isOver = (lock: MaintenanceLock | null) => lock !== null && this.#parts.note.hasEnded(lock.turnId);
+    return new Map([...answers].map(([slot, one]) => [slot, isOver(one.turn) ? { ...one, turn: null } : one]));
+  }
+
+  async release(nodeId: string, isForced: boolean, onlyLockId?: string): Promise<LockResult> {
+    // This splits no grants, and must not fail because another call is waiting for this very turn.
+    if (isForced && onlyLockId !== undefined) {
+      await this.#end([onlyLockId], this.#isMajority);
+      return { kind: 'done', isChanged: true };
+    }
+    return this.#alone(nodeId, async (member) => {
+      const answers = await this.#ask({});
+      if (!isForced && !answers.get(member.memberSlot)?.works)
+        return {
+          kind: 'notLevel',
+          reason: `In ${this.#parts.cluster}, ${describeNotInSync(member, this.#parts.configuration(), answers)}.`,
+        };
+      const lockIds = heldLocksIn(answers)
+        .flatMap((lock) => (lock.nodeId === nodeId && !lock.isStop ? lock.turnId : []))
+        .filter((lockId) => onlyLockId === undefined || lockId === onlyLockId);
+      await this.#end(lockIds);
+      return { kind: 'done', isChanged: lockIds.length > 0 };
+    });
+  }
+
+  hear(from: number, message: MaintenanceLockMessage): void {
+    const { note } = this.#parts;
+    switch (message.kind) {
+      case 'ask':
+        return void this.#answer(from, message);
+      case 'answer':
+        return this.#asked.get(message.askId)?.(from, message);
+      case 'ended':
+        return void note.end(message.turnId);
+      case 'holds':
+        if (note.hasEnded(message.turn.turnId)) this.#send(from, { kind: 'ended', turnId: message.turn.turnId });
+        else if (note.turn === null) void note.grant(message.turn);
+    }
+  }
+
+  /** Keeps leadership away from a node in maintenance, and tells members that have missed a turn's beginning or end. */
+  tick(nowMs: number): void {
+    const { self, leader, stepDown, note } = this.#parts;
+    const { turn } = note;
+    if (turn === null) return;
+    if (
+      !turn.isStop &&
+      turn.nodeId === self.nodeId &&
+      nowMs - this.#steppedDownAtMs >= STEP_DOWN_AGAIN_MS &&
+      leader() === self.memberSlot
+    ) {
+      this.#steppedDownAtMs = nowMs;
+      stepDown();
+    }
+    if (nowMs - this.#reportedAtMs < TELL_MS || turn.remainingMs < MIN_REPORTED_MS) return;
+    this.#reportedAtMs = nowMs;
+    for (const member of this.#reached()) this.#send(member, { kind: 'holds', turn });
+  }
+
+  /** One call at a time, so that calls do not split the grants between them. */
+  async #alone(nodeId: string, work: (member: Member) => Promise<LockResult>): Promise<LockResult> {
+    const member = this.#member(nodeId);
+    if (member === undefined)
+      return {
+        kind: 'noAnswer',
+        reason: `${nodeId} is not known as a member of ${this.#parts.cluster}: a membership change is unfinished.`,
+      };
+    if (this.#isBusy)
+      return { kind: 'held', reason: `Another command is asking for the maintenance lock for ${this.#parts.cluster}.` };
+    this.#isBusy = true;
+    try {
+      return await work(member);
+    } finally {
+      this.#isBusy = false;
+    }
+  }
+
+  async #awaitOtherLeader({ memberSlot, name }: Member): Promise<LockRefusal | null> {
+    for (let polls = 0; polls < LEADER_POLLS; polls += 1) {
+      if (![0, memberSlot].includes(this.#parts.leader())) return null;
+      await new Promise((resolve) => setTimeout(resolve, LEADER_POLL_MS));
+    }
+    return { kind: 'stillLeads', reason: `No other node of ${this.#parts.cluster} has taken leadership from ${name}.` };
+  }
+
+  async #end(lockIds: readonly string[], isEnough?: IsEnough): Promise<void> {
+    await Promise.all([...new Set(lockIds)].map((end) => this.#ask({ end }, isEnough)));
+  }
+
+  readonly #isMajority: IsEnough = ({ size }) => size >= majorityOf(this.#parts.configuration().members.length);
+
+  async #ask(question: Omit<Ask, 'kind' | 'askId'>, isEnough?: IsEnough): Promise<LockReplies> {
+    const askId = this.#parts.newId();
+    const members = this.#reached();
+    const answers = new Map<number, Answer>();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(resolve, LOCK_REPLY_TIMEOUT_MS);
+    this.#asked.set(askId, (from, answer) => {
+      if (answers.set(from, answer).size === members.length || isEnough?.(answers)) resolve();
+    });
+    for (const member of members) this.#send(member, { kind: 'ask', askId, ...question });
+    await promise;
+    clearTimeout(timer);
+    this.#asked.delete(askId);
+    return answers;
+  }
+
+  async #answer(to: number, { askId, grant, replaces, end, isStop = false }: Ask): Promise<void> {
+    const { note, works } = this.#parts;
+    if (end !== undefined) await note.end(end);
+    const isGranted = grant === undefined || (await note.grant(grant, replaces));
+    this.#send(to, { kind: 'answer', askId, works: isGranted && (await works(isStop)), turn: note.turn });
+  }
+
+  #send(to: number, message: MaintenanceLockMessage): void {
+    if (to === this.#parts.self.memberSlot) this.hear(to, message);
+    else this.#parts.send(to, message);
+  }
+
+  #reached(): number[] {
+    return this.#parts
+      .configuration()
+      .members.map(({ memberSlot }) => memberSlot)
+      .filter(this.#parts.isConnected);
+  }
+
+  #member(nodeId: string | undefined): Member | undefined {
+    return this.#parts.configuration().members.find((member) => member.nodeId === nodeId);
+  }
+}

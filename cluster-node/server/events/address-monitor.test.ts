@@ -1,0 +1,25 @@
+import { expect, it } from 'vitest';
+import { AddressMonitor, hostHasAddress } from './address-monitor.ts';
+
+function alarmsAfter(polls: readonly (boolean | null)[]): boolean[] {
+  let isRaised = false;
+  const watch = new AddressMonitor([], { raise: () => (isRaised = true), clear: () => (isRaised = false) });
+  return polls.map((isOwn) => {
+    watch.take('10.0.0.1', isOwn);
+    // The address on its other card stays.
+    watch.take('10.1.0.1', true);
+    return isRaised;
+  });
+}
+
+it('raises an alarm while the address is gone, and changes nothing while that is unknown', () => {
+  expect(alarmsAfter([true, null, false, null, true])).toEqual([false, false, true, true, false]);
+});
+
+it('says nothing of an address that the host never had', () => {
+  expect(alarmsAfter([false, false])).toEqual([false, false]);
+});
+
+it("tells this computer's address from one for documentation, and does not judge a name", async () => {
+  expect(await Promise.all(['127.0.0.1', '203.0.113.77', 'db1'].map(hostHasAddress))).toEqual([true, false, null]);
+});

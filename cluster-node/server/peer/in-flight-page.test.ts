@@ -1,0 +1,22 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
+import { InFlightPage } from './in-flight-page.ts';
+
+test('a page is sent again, and accepts go on, only once a later heartbeat is answered', () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const link = new InFlightPage();
+  const admits = (message: Partial<PeerMessage>) => link.admits(message as PeerMessage, 150_000);
+  const both = () => [admits({ kind: 'accept' }), admits({ kind: 'catchUpEntries', fromSlot: 30 })];
+  expect(both()).toEqual([true, true]);
+  for (const sequence of [7, 8]) admits({ kind: 'heartbeat', sequence });
+  expect(both()).toEqual([true, false]);
+  vi.advanceTimersByTime(1500);
+  link.onHeartbeatReply(6);
+  expect(both()).toEqual([false, false]);
+  link.onHeartbeatReply(7);
+  vi.advanceTimersByTime(1500);
+  expect(both()).toEqual([true, true]);
+  admits({ kind: 'heartbeat', sequence: 9 });
+  expect(admits({ kind: 'catchUpEntries', fromSlot: 31 })).toBe(true);
+});

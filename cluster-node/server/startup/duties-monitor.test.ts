@@ -1,0 +1,48 @@
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pino } from 'pino';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { temporaryDisk } from '../../../test/fixtures/temporary-disk.ts';
+import { serializeDuties } from '../../shared/contract/services/duties.ts';
+import { DutiesMonitor } from './duties-monitor.ts';
+
+test.each([
+  ['valid', serializeDuties({ duties: { revision: 7 }, secrets: {} }), 7],
+  ['damaged', '{', 0],
+  ['missing', null, 0],
+])('a starting node can wait for the revision of a %s file', async (_, text, revision) => {
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const path = join(temporaryDisk(), 'duties.json');
+  if (text !== null) writeFileSync(path, text);
+  const watch = new DutiesMonitor(path, pino({ enabled: false }));
+  const started = watch.start();
+  await watch.loaded;
+  expect(watch.revision).toBe(revision);
+  await started;
+});
+
+test('the duties are never unknown while their first file arrives', async () => {
+  const path = join(temporaryDisk(), 'duties.json');
+  const watch = new DutiesMonitor(path, pino({ enabled: false }));
+  await watch.poll();
+  writeFileSync(path, serializeDuties({ duties: { revision: 1 }, secrets: {} }));
+  const reading = watch.poll();
+  expect([watch.areUnknown, watch.revision]).toEqual([false, 0]);
+  await reading;
+  expect([watch.areUnknown, watch.revision]).toEqual([false, 1]);
+});
+
+test.each([
+  ['damaged', (path: string) => writeFileSync(path, '{')],
+  ['unreadable', (path: string) => mkdirSync(path)],
+])('the duties are unknown before the first check, and while the file is %s', async (_, create) => {
+  const path = join(temporaryDisk(), 'duties.json');
+  const watch = new DutiesMonitor(path, pino({ enabled: false }));
+  const check = () => watch.poll().then(() => watch.areUnknown);
+  expect([watch.areUnknown, await check()]).toEqual([true, false]);
+  create(path);
+  expect([await check(), await check()]).toEqual([true, true]);
+  rmSync(path, { recursive: true });
+  expect(await check()).toBe(false);
+});

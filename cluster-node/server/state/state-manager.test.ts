@@ -1,0 +1,75 @@
+import { expect, test } from 'vitest';
+import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
+import { KeyValueMachine } from '../../kv/machine.ts';
+import { Alarms } from '../events/alarms.ts';
+import { NodeMembership } from '../members/membership.ts';
+import { StateManager, type StateManagerParts } from './state-manager.ts';
+
+const configuration = firstConfiguration([
+  { memberSlot: 1, nodeId: 'n-test0001', name: 'node-1', address: '127.0.0.1', peerPort: 1, clientPort: 2 },
+]);
+
+function machineAt(slot: number): KeyValueMachine {
+  const machine = new KeyValueMachine();
+  for (let next = 1; next <= slot; next++) machine.apply(next, new Uint8Array(0));
+  return machine;
+}
+
+const nothing = () => undefined;
+const alarms = new Alarms({ record: () => undefined });
+
+function keeperAt(slot: number, parts: Partial<StateManagerParts> = {}): StateManager {
+  return new StateManager(machineAt(slot), {
+    membership: new NodeMembership(configuration, { named: [], contacts: [] }),
+    snapshots: { take: () => undefined },
+    check: { onApplied: nothing, onInstalled: nothing, onSnapshotDue: nothing, onSnapshot: nothing },
+    alarms,
+    onConfiguration: () => undefined,
+    hasOlderMember: () => false,
+    ...parts,
+  });
+}
+
+test('a node that goes on is not too far behind any more', () => {
+  alarms.raise({ kind: 'fetchFailed', text: 'this node is too far behind' });
+  keeperAt(1).apply(2, new Uint8Array(0));
+  expect(alarms.list()).toEqual([]);
+});
+
+test('two states of peers that a slow disk let through together take over one after the other', () => {
+  const keeper = keeperAt(1);
+  keeper.prepare({ machine: machineAt(3), configuration });
+  keeper.prepare({ machine: machineAt(5), configuration });
+  keeper.install(3);
+  expect(keeper.machine.appliedUpTo).toBe(3);
+  keeper.install(5);
+  expect(keeper.machine.appliedUpTo).toBe(5);
+  // An older one that comes late changes nothing.
+  keeper.install(3);
+  expect(keeper.machine.appliedUpTo).toBe(5);
+});
+
+test.for([
+  { isOlder: false, slot: 131_072, isTaken: true },
+  { isOlder: true, slot: 131_072, isTaken: false },
+  { isOlder: true, slot: 1_048_576, isTaken: true },
+])('beside an older member ($isOlder), the snapshot of slot $slot is taken: $isTaken', ({ isOlder, slot, isTaken }) => {
+  let taken = 0;
+  keeperAt(slot - 1, { hasOlderMember: () => isOlder, snapshots: { take: () => taken++ } }).apply(
+    slot,
+    new Uint8Array(0),
+  );
+  expect(taken).toBe(Number(isTaken));
+});
+
+test.for([
+  { requested: 4, taken: [] },
+  { requested: 5, taken: [5] },
+  { requested: 7, taken: [7] },
+])('at slot 5, a request for slot $requested leads to the snapshots $taken', ({ requested, taken }) => {
+  const slots: number[] = [];
+  const keeper = keeperAt(5, { snapshots: { take: (machine) => slots.push(machine.appliedUpTo) } });
+  keeper.takeSnapshotAt(requested);
+  for (const slot of [6, 7, 8]) keeper.apply(slot, new Uint8Array(0));
+  expect(slots).toEqual(taken);
+});

@@ -1,0 +1,78 @@
+import { expect, test } from 'vitest';
+import { MemoryMonitor } from './memory-monitor.ts';
+
+const MIB = 2 ** 20;
+
+function watching(quotaBytes?: number) {
+  const limits = { heapBytes: 100_000_000, machineBytes: 1256 * MIB, takenBytes: 0 };
+  const told: [boolean, string][] = [];
+  const watch = new MemoryMonitor({ quotaBytes, onChange: (...change) => told.push(change) }, () => ({ ...limits }));
+  let nowMs = 0;
+  const isShortAt = (mebibytes: number) => {
+    watch.poll({ keys: 10, versions: 700, heapBytes: 500, totalBytes: mebibytes * MIB }, (nowMs += 1000));
+    return watch.isShort;
+  };
+  return { watch, limits, told, isShortAt };
+}
+
+test('memory is short before the heap is full, and enough only when there is room again', () => {
+  const { watch, told } = watching();
+  for (const keys of [500_000, 690_000, 710_000, 690_000, 640_000, 690_000])
+    watch.poll({ keys, versions: 800_000, heapBytes: keys * 100, totalBytes: keys * 200 }, 0);
+  expect(told).toEqual([
+    [
+      true,
+      expect.stringMatching(/holds 800000 versions of 710000 keys, and puts are refused.*heap.*etcdctl compaction/),
+    ],
+    [false, 'the data fits within the quota again'],
+  ]);
+  expect(watch.quotaBytes).toBe(140_000_000);
+});
+
+test.for([undefined, 4096 * MIB])('the machine limits the store, with a quota of %s', (quotaBytes) => {
+  expect([690, 710].map(watching(quotaBytes).isShortAt)).toEqual([false, true]);
+});
+
+test("the operator's quota limits the store", () => {
+  const { isShortAt, told } = watching(100 * MIB);
+  expect([100, 101, 94, 92].map(isShortAt)).toEqual([false, true, true, false]);
+  expect(told[0]?.[1]).toContain('quota is 100 MiB');
+});
+
+test('the figures are told again while memory stays short', () => {
+  const { watch, told } = watching(MIB);
+  for (const [nowMs, keys] of [
+    [0, 9],
+    [500, 8],
+    [1000, 7],
+  ] as const)
+    watch.poll({ keys, versions: keys, heapBytes: 0, totalBytes: 2 * MIB }, nowMs);
+  expect(told.map(([, text]) => /of (\d) keys/.exec(text)?.[1])).toEqual(['9', '7']);
+});
+
+test('other processes lower the quota, but never stop a small store', () => {
+  const { isShortAt, limits, told } = watching();
+  expect(isShortAt(400)).toBe(false);
+  limits.takenBytes = 500 * MIB;
+  expect(isShortAt(400)).toBe(true);
+  expect(told[0]?.[1]).toContain('can spare 350 MiB: it allows 1.2 GiB, and other processes use 500 MiB');
+  limits.takenBytes = 1200 * MIB;
+  expect(isShortAt(70)).toBe(false);
+});
+
+test('the reported quota ignores small changes of the host while the store is far below it', () => {
+  const { watch, limits, isShortAt } = watching();
+  const quotaAt = ([taken = 0, stored = 0]: number[]) => {
+    limits.takenBytes = taken * MIB;
+    isShortAt(stored);
+    return Math.round((watch.quotaBytes ?? 0) / MIB);
+  };
+  expect(
+    [
+      [0, 10],
+      [50, 10],
+      [300, 10],
+      [310, 400],
+    ].map(quotaAt),
+  ).toEqual([700, 700, 490, 483]);
+});

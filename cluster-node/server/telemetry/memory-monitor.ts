@@ -1,0 +1,114 @@
+/**
+ * Compares the memory of the store with its quota. Every node holds every version of every key until the history is
+ * compacted. Without a quota all nodes would run out of memory at the same slot, and again at each start. So puts are
+ * refused while there is still enough memory to compact, to delete, and to restart.
+ */
+import { getHeapStatistics } from 'node:v8';
+import { STORE_MEMORY_RATIO, maxStoreBytes } from '../../shared/contract/cluster/store-memory.ts';
+import { formatBytes } from '../../shared/contract/common/wording.ts';
+import type { StoreMemoryUsage } from '../../kv/memory-usage.ts';
+import { MemoryReleaser } from '../process/memory-return.ts';
+import { type HostMemory, readHostMemory } from './host-memory.ts';
+
+const MIB = 2 ** 20;
+/** Part of V8's heap limit that is reserved for short-lived objects (Node 24). */
+const YOUNG_BYTES = 192 * MIB;
+/** Heap that a node needs besides its store. */
+const OWN_HEAP_BYTES = 64 * MIB;
+/** Puts are accepted again below this share of the quota. */
+const ENOUGH_RATIO = 0.93;
+/** What the host can spare changes every second. Far below the quota, a change of less than this share is not reported. */
+const STEADY_RATIO = 0.15;
+/** Keys that take less of the heap than this say too little about the size at which it will be full. */
+const TELLING_RATIO = 0.01;
+const READ_LIMITS_MS = 1000;
+
+export interface MemoryLimits extends HostMemory {
+  readonly heapBytes: number;
+}
+
+export interface MemoryMonitorOptions {
+  /** The operator's quota, if there is one. */
+  readonly quotaBytes: number | undefined;
+  /** Called with a sentence when memory becomes short, every second while it is, and when there is enough again. */
+  readonly onChange: (isShort: boolean, text: string) => void;
+}
+
+export class MemoryMonitor {
+  isShort = false;
+  /** The lowest of the operator's quota, what the host can spare, and the size at which keys would fill the heap. */
+  quotaBytes: number | null = null;
+  readonly #options: MemoryMonitorOptions;
+  readonly #readLimits: () => MemoryLimits;
+  readonly #unused: MemoryReleaser | null;
+  #reportedAtMs = 0;
+  #known: { readonly limits: MemoryLimits; readonly atMs: number } | null = null;
+
+  /** Without `readLimits` it watches this process, and also returns its unused memory. */
+  constructor(options: MemoryMonitorOptions, readLimits?: () => MemoryLimits) {
+    this.#options = options;
+    this.#readLimits = readLimits ?? limitsOfProcess;
+    this.#unused = readLimits ? null : new MemoryReleaser();
+  }
+
+  get cgroupRatio(): number | null {
+    return this.#known?.limits.cgroupRatio ?? null;
+  }
+
+  /** Call this often; `nowMs` is monotonic. */
+  poll(
+    held: Pick<StoreMemoryUsage, 'keys' | 'versions' | 'heapBytes' | 'totalBytes'> &
+      Partial<Pick<StoreMemoryUsage, 'leases' | 'leaseBytes'>>,
+    nowMs: number,
+  ): void {
+    this.#unused?.poll(held.totalBytes, nowMs);
+    const { heapBytes, machineBytes, takenBytes } = this.#limitsAt(nowMs);
+    const { onChange } = this.#options;
+    const { quota, chosen, ofHost } = this.#quotaFor(held, nowMs);
+    const estimate = held.heapBytes < TELLING_RATIO * heapBytes ? Math.min(chosen, ofHost) : quota;
+    const isMoved = Math.abs((this.quotaBytes ?? 0) - estimate) > STEADY_RATIO * estimate;
+    if (isMoved || estimate === chosen || held.totalBytes >= estimate / 2) this.quotaBytes = Math.floor(estimate);
+    const isShort = held.totalBytes > quota * (this.isShort ? ENOUGH_RATIO : 1);
+    if (isShort === this.isShort && (!isShort || nowMs - this.#reportedAtMs < READ_LIMITS_MS)) return;
+    this.#reportedAtMs = nowMs;
+    this.isShort = isShort;
+    if (!isShort) return onChange(false, 'the data fits within the quota again');
+    const cause =
+      quota === chosen
+        ? `The cluster's quota is ${formatBytes(quota)}; it can be raised`
+        : quota === ofHost
+          ? `The host can spare ${formatBytes(quota)}: it allows ${formatBytes(machineBytes)}, and other processes use ${formatBytes(takenBytes)}`
+          : 'Keys and leases fill the JavaScript heap';
+    const { keys, versions, leases, leaseBytes = 0 } = held;
+    const hasManyLeases = leaseBytes > held.totalBytes / 4;
+    const content = `${hasManyLeases ? `${leases} leases of ${formatBytes(leaseBytes)} and ` : ''}${versions} versions of ${keys} keys`;
+    const remedy = hasManyLeases
+      ? 'Revoke the leases that are not needed'
+      : 'Delete unneeded keys, then compact the history (etcdctl compaction REVISION)';
+    onChange(true, `memory is short: this node holds ${content}, and puts are refused. ${cause}. ${remedy}`);
+  }
+
+  /** The share of the quota that the store uses. Unlike `poll`, it raises no alarm. */
+  usedRatio(held: StoreMemoryUsage, nowMs: number): number {
+    return held.totalBytes / this.#quotaFor(held, nowMs).quota;
+  }
+
+  #quotaFor(held: Pick<StoreMemoryUsage, 'heapBytes' | 'totalBytes'>, nowMs: number) {
+    const { heapBytes, machineBytes, takenBytes } = this.#limitsAt(nowMs);
+    const { quotaBytes: chosen = Number.POSITIVE_INFINITY } = this.#options;
+    const ofHost = maxStoreBytes(machineBytes, takenBytes);
+    const ofHeap = held.heapBytes === 0 ? ofHost : (held.totalBytes / held.heapBytes) * STORE_MEMORY_RATIO * heapBytes;
+    return { quota: Math.min(chosen, ofHost, ofHeap), chosen, ofHost };
+  }
+
+  #limitsAt(nowMs: number): MemoryLimits {
+    if (this.#known === null || nowMs - this.#known.atMs >= READ_LIMITS_MS)
+      this.#known = { limits: this.#readLimits(), atMs: nowMs };
+    return this.#known.limits;
+  }
+}
+
+function limitsOfProcess(): MemoryLimits {
+  const { heap_size_limit: limit } = getHeapStatistics();
+  return { heapBytes: Math.max(limit - YOUNG_BYTES - OWN_HEAP_BYTES, limit / 8), ...readHostMemory() };
+}

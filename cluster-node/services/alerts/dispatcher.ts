@@ -1,0 +1,249 @@
+/**
+ * Brings one receiver up to date. There is no queue: each attempt sends what the alerts say is owed now, in one
+ * message. So memory does not grow while the receiver is down.
+ */
+import type { Receiver, AlertSilence } from '../../shared/contract/services/alert-settings.ts';
+import { type AlertStatus, type DeliveryFailureCause, SEND_TIMEOUT_MS } from '../../shared/contract/services/alerts.ts';
+import { type Alert, isSilenced, pendingNotification, deliveryStateFor } from './alert.ts';
+import type { AlertTable, ClockTimes } from './alert-table.ts';
+
+export interface AlertNotice {
+  readonly alert: Alert;
+  /** `missed`: it has ended, and the receiver has never heard of it. */
+  readonly of: 'beginning' | 'end' | 'missed';
+}
+
+export interface SendFailure {
+  /** `partial`: some recipients of a mail have got it. Another attempt would send it to them again. */
+  readonly kind: 'undelivered' | 'partial';
+  readonly cause: DeliveryFailureCause;
+  readonly reason: string;
+  /** The recipients that the server has put off for now, as in greylisting. */
+  readonly deferred?: string[];
+}
+
+export function sendFailure(cause: DeliveryFailureCause, reason: string): SendFailure {
+  return { kind: 'undelivered', cause, reason };
+}
+
+/** Asked once the connection stands, with the time that it took. false: close it, send nothing, and fail. */
+export type MaySendCheck = (connectMs: number) => boolean;
+
+/** Resolves with why it failed, or null. Never rejects, and may take minutes. A heartbeat has no notices. */
+export type SendAlerts = (
+  receiver: Receiver,
+  notices: readonly AlertNotice[],
+  maySend?: MaySendCheck,
+) => Promise<SendFailure | null>;
+
+export interface SenderPriority extends ClockTimes {
+  /** How many nodes go before this one. */
+  readonly rank: number;
+  /** Those of them that it hears all fail to reach the receiver. */
+  readonly isFirst: boolean;
+  /** Another node is waiting for this receiver's answer. */
+  readonly isPeerSending: boolean;
+  readonly isServed: boolean;
+  /** There are other members, and it has a report of none. */
+  readonly isAlone: boolean;
+  readonly afterMs: number;
+  readonly silences: readonly AlertSilence[];
+}
+
+/** Each node leaves the one before it time for an attempt. */
+const PRIORITY_MS = SEND_TIMEOUT_MS + 4000;
+/** Time for the others to hear that a node has begun an attempt. */
+const ANNOUNCE_MS = 2500;
+/** A node that has failed goes after all that have not, or its long attempts would keep them out for ever. */
+const FAILED_RANKS = 9;
+/** Between heartbeats, and between the repetitions for Alertmanager. */
+export const ALERT_REPEAT_MS = 60_000;
+const FIRST_RETRY_MS = 5000;
+/** A receiver may have taken a message that it did not confirm, so attempts become rare. */
+const MAX_RETRY_MS = 300_000;
+const MAX_DEFERRED = 16;
+/** A connection that takes longer may have waited for the host's network. */
+const PROMPT_CONNECTION_MS = 500;
+/** Time for the links to the others to return too, and for their reports. */
+const REJOIN_MS = 5000;
+
+interface Deferred {
+  readonly receiver: Receiver;
+  readonly notices: readonly AlertNotice[];
+}
+
+export class AlertDispatcher {
+  readonly receiver: Receiver;
+  failure: Omit<AlertStatus['failures'][number], 'receiver'> | null = null;
+  readonly #board: AlertTable;
+  readonly #send: SendAlerts;
+  /** Since when each notice has been owed. */
+  #owedSinceMs = new Map<string, number>();
+  /** The notices of the last attempt. */
+  #tried: ReadonlySet<string> = new Set();
+  #retry = { atMs: 0, afterMs: 0 };
+  /** Mails that some recipients still lack, oldest first. Only this node knows of them. */
+  #deferred: Deferred[] = [];
+  #repeatAtMs = 0;
+  #sendingSinceMs: number | null = null;
+  /** When a peer's attempt, or a slow one of this node, was last under way. */
+  #busyAtMs = -Infinity;
+  #keepsFailure = false;
+  #hasFailedToConnect = false;
+  /** null: what is owed has not been held back. */
+  #heldUntilMs: number | null = null;
+  #now: ClockTimes = { nowMs: 0, unixMs: 0 };
+
+  constructor(receiver: Receiver, board: AlertTable, send: SendAlerts) {
+    this.receiver = receiver;
+    this.#board = board;
+    this.#send = send;
+  }
+
+  get isSendingNews(): boolean {
+    return this.#sendingSinceMs !== null && this.#tried.size > 0;
+  }
+
+  tick(priority: SenderPriority): void {
+    this.#now = priority;
+    const isSlow = priority.nowMs - (this.#sendingSinceMs ?? Infinity) > PRIORITY_MS;
+    if (priority.isPeerSending || isSlow) this.#busyAtMs = priority.nowMs;
+    if (this.#sendingSinceMs !== null) return;
+    const { kind } = this.receiver;
+    const due = kind === 'heartbeat' ? [] : this.#due(priority);
+    const repeated = kind === 'alertmanager' ? this.#repeated(priority) : [];
+    const repeats = repeated.length > 0 || (kind === 'heartbeat' && priority.isServed && priority.isFirst);
+    if (this.#owedSinceMs.size === 0) this.#heldUntilMs = null;
+    if (priority.nowMs < (this.#heldUntilMs ?? 0)) return;
+    if (this.#owedSinceMs.size === 0 && !repeats) {
+      this.#retry = { atMs: 0, afterMs: 0 };
+      this.#hasFailedToConnect = false;
+      if (!this.#keepsFailure) this.failure = null;
+    }
+    if (due.length === 0 && this.#deferred.length > 0 && priority.nowMs >= this.#repeatAtMs) void this.#sendDeferred();
+    if (due.length === 0 && !(repeats && priority.nowMs >= this.#repeatAtMs)) return;
+    if (due.length > 0 && this.#yields(priority)) return;
+    const isNews = due.some((notice) => !this.#tried.has(nameOf(notice)));
+    if (isNews || priority.nowMs >= this.#retry.atMs) void this.#attempt(due, repeated, priority);
+  }
+
+  /** For a message that is not tried again, such as a test. Its failure stays on show until one gets through. */
+  noteOutcome(failure: SendFailure | null, unixMs: number): void {
+    this.#keepsFailure = failure !== null;
+    this.#show(failure, unixMs);
+    if (failure === null) this.#retry = { atMs: 0, afterMs: 0 };
+  }
+
+  #show(failure: SendFailure | null, unixMs: number): void {
+    const sinceUnixMs = this.failure?.sinceUnixMs ?? unixMs;
+    this.failure = failure && { sinceUnixMs, reason: failure.reason, cause: failure.cause };
+  }
+
+  /** One node sends at a time. A long attempt outlasts the turns of all others, so they line up again after it. */
+  #yields({ nowMs, rank }: SenderPriority): boolean {
+    const place = rank + (this.#retry.afterMs > 0 ? FAILED_RANKS : 0);
+    return nowMs - this.#busyAtMs <= place * ANNOUNCE_MS;
+  }
+
+  /** All that is owed, once it is this node's turn for any of it. */
+  #due({ nowMs, unixMs, rank, afterMs, silences }: SenderPriority): AlertNotice[] {
+    const { name, kind } = this.receiver;
+    const notices = this.#board.alerts.flatMap((alert): AlertNotice[] => {
+      const of = pendingNotification(alert, name);
+      if (of === null || (of !== 'end' && isSilenced(alert, silences))) return [];
+      // Alertmanager tells nobody of an alert that ends before it has waited for others of its group.
+      const deliveredAtUnixMs = deliveryStateFor(alert, name)?.atUnixMs ?? 0;
+      const isJustDelivered =
+        deliveredAtUnixMs > (alert.endedAtUnixMs ?? 0) && Math.abs(unixMs - deliveredAtUnixMs) < ALERT_REPEAT_MS;
+      return kind === 'alertmanager' && of === 'end' && isJustDelivered ? [] : [{ alert, of }];
+    });
+    const before = this.#owedSinceMs;
+    this.#owedSinceMs = new Map(notices.map(nameOf).map((one) => [one, before.get(one) ?? nowMs]));
+    const isRipe = (notice: AlertNotice) => {
+      // A node that was cut off may yet take back what this one has only heard of. Spells that add up are over by then.
+      const isHearsay =
+        notice.of === 'beginning' && notice.alert.recurredAtUnixMs === undefined && !this.#board.sees(notice.alert);
+      // Alerts of one problem come at nearly the same time, and should share a message.
+      const waitMs = afterMs / 5 + (rank + (isHearsay ? 0.5 : 0)) * PRIORITY_MS;
+      return nowMs - (this.#owedSinceMs.get(nameOf(notice)) ?? nowMs) >= waitMs;
+    };
+    return notices.some(isRipe) ? notices : [];
+  }
+
+  /** Alertmanager forgets an alert that is not repeated. It takes the same alert from several nodes as one. */
+  #repeated({ isFirst }: SenderPriority): AlertNotice[] {
+    const isDelivered = (alert: Alert) => deliveryStateFor(alert, this.receiver.name)?.of === 'beginning';
+    return this.#board.alerts
+      .filter((alert) => isFirst && alert.endedAtUnixMs === null && isDelivered(alert))
+      .map((alert) => ({ alert, of: 'beginning' }));
+  }
+
+  #deferredBy(failure: SendFailure | null, notices: readonly AlertNotice[]): Deferred[] {
+    const { receiver } = this;
+    return failure?.deferred && receiver.kind === 'mail'
+      ? [{ receiver: { ...receiver, to: failure.deferred }, notices }]
+      : [];
+  }
+
+  async #sendDeferred(): Promise<void> {
+    const [first, ...later] = this.#deferred as [Deferred, ...Deferred[]];
+    this.#sendingSinceMs = this.#now.nowMs;
+    const failure = await this.#send(first.receiver, first.notices);
+    this.#sendingSinceMs = null;
+    this.#deferred = [
+      ...(failure?.kind === 'undelivered' ? [first] : this.#deferredBy(failure, first.notices)),
+      ...later,
+    ];
+    if (failure !== null) this.#repeatAtMs = this.#now.nowMs + MAX_RETRY_MS;
+    this.noteOutcome(failure, this.#now.unixMs);
+  }
+
+  /** A lone node that reaches the receiver again may be the one that was cut off. So it first waits for the others, once. */
+  async #sendOrHold(notices: readonly AlertNotice[], isAlone: boolean): Promise<SendFailure | 'held' | null> {
+    const wasUnreachable = this.#hasFailedToConnect;
+    let isHeld = false;
+    this.#hasFailedToConnect = true;
+    const failure = await this.#send(this.receiver, notices, (connectMs) => {
+      this.#hasFailedToConnect = false;
+      isHeld = isAlone && this.#heldUntilMs === null && (wasUnreachable || connectMs > PROMPT_CONNECTION_MS);
+      return !isHeld;
+    });
+    return isHeld ? 'held' : failure;
+  }
+
+  async #attempt(
+    due: readonly AlertNotice[],
+    repeated: readonly AlertNotice[],
+    { isAlone }: SenderPriority,
+  ): Promise<void> {
+    const { name, kind } = this.receiver;
+    const others = repeated.filter(({ alert }) => !due.some((notice) => notice.alert.key === alert.key));
+    this.#sendingSinceMs = this.#now.nowMs;
+    this.#tried = new Set(due.map(nameOf));
+    const failure = await this.#sendOrHold([...due, ...others], isAlone && due.length > 0);
+    const { nowMs, unixMs } = this.#now;
+    this.#sendingSinceMs = null;
+    if (failure === 'held') {
+      this.#heldUntilMs = this.#retry.atMs = nowMs + REJOIN_MS;
+      return;
+    }
+    if (failure?.kind === 'undelivered') {
+      const longestMs = due.length === 0 ? ALERT_REPEAT_MS : MAX_RETRY_MS;
+      const afterMs = Math.min(Math.max(FIRST_RETRY_MS, 2 * this.#retry.afterMs), longestMs);
+      this.#retry = { atMs: nowMs + afterMs, afterMs };
+      this.#show(failure, unixMs);
+      return;
+    }
+    this.noteOutcome(failure, unixMs);
+    this.#deferred = [...this.#deferred, ...this.#deferredBy(failure, due)].slice(-MAX_DEFERRED);
+    this.#repeatAtMs = nowMs + ALERT_REPEAT_MS;
+    for (const { alert, of } of due) {
+      const isOpenThere = of === 'beginning' || (of === 'missed' && kind === 'alertmanager');
+      this.#board.markDelivered(alert, name, { of: isOpenThere ? 'beginning' : 'end', unixMs });
+    }
+  }
+}
+
+function nameOf({ alert, of }: AlertNotice): string {
+  return `${alert.key} ${alert.round} ${of}`;
+}

@@ -1,0 +1,296 @@
+/** Real shippers in virtual time, with nodes, links and a store that fail. Clients write one slot a second. */
+import { expect, it } from 'vitest';
+import { Random } from '../../shared/basics/random.ts';
+import { backupProblemIn } from '../../shared/contract/services/backups.ts';
+import { segmentsAfter, restorableRangesOf } from '../../shared/contract/services/periods.ts';
+import type { ArchivedSegment } from '../../shared/contract/services/segments.ts';
+import { LogArchiver, type ArchiverPort } from './archiver.ts';
+
+const [SECOND, MINUTE, HOUR] = [1000, 60_000, 3_600_000];
+const START = Date.parse('2026-11-02T00:00:00Z');
+const generationId = 'c-test0001';
+
+class Host {
+  shipper: LogArchiver | null = null;
+  revision = 1;
+  firstSlot = 1;
+  isInDoubt = false;
+  reachesStore = true;
+}
+
+class Site {
+  nowUnixMs = START;
+  slot = 0;
+  leader = 1;
+  isWritten = true;
+  isStoreUp = true;
+  takesBackups = true;
+  slotBytes = 100;
+  mostKeptSlots = 1800;
+  location: string | null = '/mnt';
+  backups: { generationId: string; slot: number; revision: number; createdAtUnixMs: number }[] = [];
+  pieces: (ArchivedSegment & { by: number })[] = [];
+  sentUnixMs = 0;
+  listings = 0;
+  /** Each change of the cluster's trouble. */
+  readonly alerts: (string | null)[] = [];
+  readonly hosts = [new Host(), new Host(), new Host()];
+
+  constructor() {
+    this.start(1, 2, 3);
+  }
+
+  host(slot: number): Host {
+    return this.hosts[slot - 1] as Host;
+  }
+
+  start(...slots: number[]): void {
+    for (const slot of slots) this.host(slot).shipper = new LogArchiver(this.#portOf(slot));
+  }
+
+  kill(...slots: number[]): void {
+    for (const slot of slots) this.host(slot).shipper = null;
+  }
+
+  get running(): LogArchiver[] {
+    return this.hosts.flatMap(({ shipper }) => shipper ?? []);
+  }
+
+  /** Returns how far the store was behind at most. */
+  async pass(ms: number): Promise<number> {
+    let behindMs = 0;
+    for (const end = this.nowUnixMs + ms; this.nowUnixMs < end; ) {
+      this.nowUnixMs += SECOND;
+      if (this.isWritten && this.running.length > 1) this.slot += 1;
+      await Promise.all(this.running.map((one) => one.tick()));
+      if (this.running.some(({ backupWantedAfter }) => (backupWantedAfter ?? -1) >= this.sentUnixMs)) this.backUp();
+      const condition = this.trouble?.condition ?? null;
+      if (condition !== (this.alerts.at(-1) ?? null)) this.alerts.push(condition);
+      behindMs = Math.max(behindMs, this.nowUnixMs - (this.pieces.at(-1)?.untilUnixMs ?? START));
+    }
+    return behindMs;
+  }
+
+  backUp(): void {
+    if (!this.isStoreUp || !this.takesBackups) return;
+    this.backups.push({ generationId, slot: this.slot, revision: this.slot + 1, createdAtUnixMs: this.nowUnixMs });
+    this.sentUnixMs = this.nowUnixMs;
+  }
+
+  get trouble() {
+    const reports = this.running.map((one) => one.report());
+    return backupProblemIn(
+      reports.map((log) => ({ lastAtUnixMs: 0, trouble: null, lookedAtUnixMs: 0, isSettled: true, log })),
+    );
+  }
+
+  get shape() {
+    const { periods, gaps } = restorableRangesOf(this.backups, this.pieces);
+    return { periods: periods.length, gaps: gaps.length, backups: this.backups.length };
+  }
+
+  #portOf(slot: number): ArchiverPort {
+    const host = this.host(slot);
+    const reach = () => {
+      if (!this.isStoreUp || !host.reachesStore) throw new Error('the store is down');
+    };
+    return {
+      self: { memberSlot: slot, name: `node-${slot}` },
+      nowUnixMs: () => this.nowUnixMs,
+      nowMs: () => this.nowUnixMs - START,
+      duties: () => ({ revision: host.revision, location: this.location }),
+      standing: () => ({
+        leads: this.leader === slot,
+        isAble: this.running.length > 1 && !host.isInDoubt,
+        firstSlot: host.firstSlot,
+        sentUnixMs: this.sentUnixMs,
+        appliedUpTo: this.slot,
+      }),
+      peers: () => [1, 2, 3].filter((one) => one !== slot && this.host(one).shipper !== null),
+      tell: (to, state) => this.host(to).shipper?.hear(slot, state),
+      bytesAfter: (after) => (this.slot - Math.max(after, host.firstSlot)) * this.slotBytes,
+      cut: async () => ({ slot: this.slot, revision: this.slot + 1, checksum: 0, untilUnixMs: this.nowUnixMs }),
+      list: async () => {
+        this.listings++;
+        reach();
+        const note = this.backups.at(-1);
+        const before = this.pieces.findLast(({ lastSlot }) => lastSlot <= (note?.slot ?? Infinity));
+        const last = (note && segmentsAfter(note, this.pieces).at(-1)) ?? before;
+        return {
+          backup: note ? { ...note, untilUnixMs: note.createdAtUnixMs, historyId: generationId } : null,
+          log: last ? { ...last, slot: last.lastSlot, historyId: generationId } : null,
+        };
+      },
+      send: async (after, { slot: lastSlot, revision, untilUnixMs }) => {
+        const firstSlot = after.slot + 1;
+        reach();
+        expect(firstSlot).toBeGreaterThanOrEqual(host.firstSlot);
+        this.pieces.push({ generationId, firstSlot, lastSlot, revision, untilUnixMs, by: slot });
+      },
+      // As if each slot were followed by a snapshot, so the log has only what the shipper asks for.
+      keepFrom: (from) => {
+        host.firstSlot = Math.max(host.firstSlot, from ?? this.slot + 1, this.slot - this.mostKeptSlots);
+      },
+      onFailure: () => undefined,
+    };
+  }
+}
+
+const WHOLE = { periods: 1, gaps: 0, backups: 1 };
+
+async function begun(): Promise<Site> {
+  const site = new Site();
+  await site.pass(MINUTE);
+  return site;
+}
+
+it('asks for a first backup at once, and a follower continues it twice a minute', async () => {
+  const site = new Site();
+  expect(await site.pass(HOUR)).toBeLessThanOrEqual(31 * SECOND);
+  expect(site.shape).toEqual(WHOLE);
+  expect(site.pieces.length).toBeLessThanOrEqual(121);
+  expect(new Set(site.pieces.map(({ by }) => by))).toEqual(new Set([2]));
+  expect(site.listings).toBeLessThanOrEqual(8);
+  expect(site.hosts.map(({ firstSlot }) => site.slot - firstSlot < 35)).toEqual([true, true, true]);
+  expect(site.alerts).toEqual([]);
+});
+
+it('sends little while idle, and the first write after that at once', async () => {
+  const site = await begun();
+  site.isWritten = false;
+  await site.pass(MINUTE);
+  const before = site.pieces.length;
+  await site.pass(HOUR + 2 * MINUTE);
+  expect(site.pieces.slice(before).map(({ firstSlot, lastSlot }) => lastSlot + 1 - firstSlot)).toEqual([
+    0, 0, 0, 0, 0, 0,
+  ]);
+  site.isWritten = true;
+  await site.pass(SECOND);
+  expect(site.pieces.at(-1)?.lastSlot).toBe(site.slot);
+  expect(site.alerts).toEqual([]);
+});
+
+it.each([1, 2, 3])('stays within a minute through kills, restarts and changes of leader (seed %i)', async (seed) => {
+  const [site, random] = [await begun(), new Random(seed)];
+  for (let round = 0; round < 40; round++) {
+    const [victim, isAll] = [1 + Math.floor(random.next() * 3), random.next() < 0.2];
+    site.kill(...(isAll ? [1, 2, 3] : [victim]));
+    site.leader = 1 + (victim % 3);
+    const whileDown = await site.pass((isAll ? 5 : 90) * random.next() * SECOND);
+    site.start(...(isAll ? [1, 2, 3] : [victim]));
+    expect(Math.max(whileDown, await site.pass((5 + 40 * random.next()) * SECOND))).toBeLessThan(MINUTE);
+  }
+  expect(site.shape).toEqual(WHOLE);
+  expect(site.alerts).toEqual([]);
+});
+
+it('catches up after an outage in pieces of bounded size, with one alert that ends', async () => {
+  const site = await begun();
+  [site.isStoreUp, site.slotBytes] = [false, 2 ** 18];
+  await site.pass(20 * MINUTE);
+  expect(site.trouble?.text).toMatch(/^node-\d could not send the log to the backup destination: the store is down\.$/);
+  expect(site.listings).toBeLessThan(20 * 6 + 5);
+  site.isStoreUp = true;
+  // A backup that arrives first must not make a gap of what the nodes still have.
+  site.backUp();
+  await site.pass(30 * SECOND);
+  expect(site.shape).toEqual({ ...WHOLE, backups: 2 });
+  expect(Math.max(...site.pieces.map(({ firstSlot, lastSlot }) => lastSlot - firstSlot))).toBeLessThan(260);
+  expect(site.alerts).toEqual(['backupFailed', null]);
+});
+
+it('names the gap of a long outage, and ends it with one backup when the store is back', async () => {
+  const site = await begun();
+  site.isStoreUp = false;
+  await site.pass(HOUR);
+  expect(site.trouble?.text).toContain('has a gap');
+  expect(site.running.map((one) => one.backupWantedAfter)).toEqual([null, null, null]);
+  site.isStoreUp = true;
+  await site.pass(30 * SECOND);
+  expect(site.shape).toEqual({ periods: 2, gaps: 1, backups: 2 });
+  expect(site.alerts).toEqual(['backupFailed', null]);
+});
+
+it('leaves the work to another node if one does not reach the store', async () => {
+  const site = await begun();
+  site.host(2).reachesStore = false;
+  expect(await site.pass(62 * MINUTE)).toBeLessThan(40 * SECOND);
+  expect([site.shape, site.alerts]).toEqual([WHOLE, []]);
+});
+
+it('sends nothing from a node whose log is in doubt, or whose duties are outdated', async () => {
+  const site = await begun();
+  const senders = async () => {
+    const before = site.pieces.length;
+    await site.pass(2 * MINUTE);
+    return [...new Set(site.pieces.slice(before).map(({ by }) => by))];
+  };
+  site.host(2).isInDoubt = true;
+  expect(await senders()).toEqual([3]);
+  site.host(2).isInDoubt = false;
+  site.host(1).revision = 2;
+  site.start(2, 3);
+  expect(await senders()).toEqual([1]);
+});
+
+it('begins anew in a store that has lost its files, or in another store', async () => {
+  const site = await begun();
+  [site.backups, site.pieces] = [[], []];
+  await site.pass(11 * MINUTE);
+  expect(site.shape).toEqual(WHOLE);
+  [site.backups, site.pieces, site.location, site.sentUnixMs] = [[], [], '/other', 0];
+  await site.pass(10 * SECOND);
+  expect(site.shape).toEqual(WHOLE);
+});
+
+it('lists the store itself before it continues the work of an earlier release', async () => {
+  const site = await begun();
+  const end = { slot: site.slot + 1000, revision: 1, untilUnixMs: site.nowUnixMs };
+  const listed = { atUnixMs: site.nowUnixMs, sentUnixMs: site.sentUnixMs };
+  const progress = { backup: end, log: end, location: '/mnt', version: site.nowUnixMs + 1, listed, misses: 0 };
+  const standing = { sentUnixMs: 0, firstSlot: 1, leads: true, isAble: true, isBusy: false, failure: null };
+  site.host(2).shipper?.hear(1, { revision: 1, progress, ...standing });
+  expect(await site.pass(2 * MINUTE)).toBeLessThan(MINUTE);
+  expect(site.shape).toEqual(WHOLE);
+});
+
+it('asks for ever fewer backups if they do not help', async () => {
+  const site = await begun();
+  site.mostKeptSlots = -1;
+  await site.pass(HOUR);
+  expect(site.backups.length).toBeGreaterThan(3);
+  expect(site.backups.length).toBeLessThan(9);
+  expect(site.alerts[0]).toBe('backupOverdue');
+});
+
+it('raises no alert while a first backup takes long, or without a quorum, and keeps nothing without a store', async () => {
+  const site = new Site();
+  site.takesBackups = false;
+  await site.pass(10 * MINUTE);
+  site.takesBackups = true;
+  await site.pass(MINUTE);
+  site.kill(2, 3);
+  await site.pass(HOUR);
+  site.start(2, 3);
+  await site.pass(MINUTE);
+  expect([site.shape, site.alerts]).toEqual([WHOLE, []]);
+  site.location = null;
+  await site.pass(SECOND);
+  expect(site.host(1).firstSlot).toBe(site.slot + 1);
+});
+
+it('sends the tail from any node that stops, and claims no later time than a quorum has confirmed', async () => {
+  const site = await begun();
+  const { lastSlot, untilUnixMs } = site.pieces.at(-1) as ArchivedSegment;
+  await site.host(1).shipper?.sendTail({ slot: site.slot, revision: site.slot + 1, checksum: 0, untilUnixMs: 0 });
+  expect(site.pieces.at(-1)).toMatchObject({ by: 1, firstSlot: lastSlot + 1, lastSlot: site.slot, untilUnixMs });
+});
+
+it('sends the tail from a node that stops just after its start', async () => {
+  const site = await begun();
+  const { lastSlot } = site.pieces.at(-1) as ArchivedSegment;
+  for (const slot of [2, 3]) site.host(slot).shipper = null;
+  site.start(1);
+  await site.host(1).shipper?.sendTail({ slot: site.slot, revision: site.slot + 1, checksum: 0, untilUnixMs: 0 });
+  expect(site.pieces.at(-1)).toMatchObject({ by: 1, firstSlot: lastSlot + 1, lastSlot: site.slot });
+});

@@ -1,0 +1,261 @@
+/**
+ * Lets the chosen log follow the backups to their store. No node is in charge, and none keeps a note: each tells the others
+ * how far the store has come, and the first in line sends the next piece from its own log. If nobody knows, it lists the
+ * store. Two nodes that do not hear each other may both send, which does no harm.
+ */
+
+import { formatDuration } from '../../shared/contract/common/wording.ts';
+import type { BackupProblem, ArchivingReport } from '../../shared/contract/services/backups.ts';
+import type {
+  LogPoint,
+  ArchivingProgress,
+  ArchiverState,
+  ArchiveEnds,
+} from '../../shared/contract/services/archiving.ts';
+import { type PeerLinks, PeerStates } from './peer-states.ts';
+import {
+  backupWantedAfter,
+  IDLE_SEGMENT_INTERVAL_MS,
+  lastFailureOf,
+  SEGMENT_INTERVAL_MS,
+  latestRestorablePoint,
+  nextSegmentStart,
+  type ArchivingState,
+  type ArchiverStep,
+  sentUnixMsOf,
+  nextArchiverStep,
+} from './archiving-plan.ts';
+
+/** Where a piece can end. Only the machine knows revision and checksum, and only for the slot that it is at. */
+export interface SegmentBoundary extends Omit<LogPoint, 'historyId'> {
+  readonly checksum: number;
+}
+
+/** Everything outside the shipper. Calls reject with a reason for the operator. */
+export interface ArchiverPort extends PeerLinks<ArchiverState> {
+  readonly self: { readonly memberSlot: number; readonly name: string };
+  nowUnixMs(): number;
+  /** `location` null: there is no store. null: the duties are not known. */
+  duties(): { readonly revision: number; readonly location: string | null } | null;
+  standing(): Pick<ArchiverState, 'leads' | 'isAble' | 'firstSlot' | 'sentUnixMs'> & { readonly appliedUpTo: number };
+  /** About how much of the log follows this slot. */
+  bytesAfter(slot: number): number;
+  /** Has every write that was acknowledged before the call. Rejects while this node's log is in doubt. */
+  cut(): Promise<SegmentBoundary>;
+  /** Finds only ends that this log may continue. Pieces before that time are of no interest. */
+  list(sinceUnixMs: number, options?: { readonly isStopping: boolean }): Promise<ArchiveEnds>;
+  /** `isFirst`: it follows a backup, and not another piece. */
+  send(after: LogPoint, cut: SegmentBoundary, isFirst: boolean): Promise<void>;
+  /** The log should be kept from this slot on. null: none of it is needed. */
+  keepFrom(slot: number | null): void;
+  onFailure(text: string): void;
+}
+
+/** A piece ends after this much of the log, whose records are larger than its own. */
+const SEGMENT_BYTES = 64 * 2 ** 20;
+/** Far more than a node keeps. */
+const MAX_CUTS = 64;
+/** A node that has failed stays at the end of the line for this long. */
+const FAILURE_KEPT_MS = 3_600_000;
+const TROUBLE_AFTER_MS = 120_000;
+
+export class LogArchiver {
+  readonly #port: ArchiverPort;
+  readonly #peers: PeerStates<ArchiverState>;
+  #revision = 0;
+  #progress: ArchivingProgress | null = null;
+  /** Ascending. They divide what waits for the store into pieces. */
+  #cuts: SegmentBoundary[] = [];
+  #isCutting = false;
+  #isBusy = false;
+  #failure: ArchiverState['failure'] = null;
+  #lateSinceMs: number;
+  #trouble: BackupProblem | null = null;
+
+  constructor(port: ArchiverPort) {
+    this.#port = port;
+    this.#peers = new PeerStates(port);
+    this.#lateSinceMs = port.nowMs();
+  }
+
+  hear(from: number, state: ArchiverState): void {
+    this.#peers.hear(from, state);
+    const { progress } = state;
+    if (progress === null || progress.location !== this.#port.duties()?.location) return;
+    if (progress.location !== this.#progress?.location || progress.version > this.#progress.version)
+      this.#progress = progress;
+  }
+
+  /** Call this every second, also while the last call is running. Never rejects. */
+  async tick(): Promise<void> {
+    const port = this.#port;
+    const duties = port.duties();
+    if (duties === null) return port.keepFrom(1);
+    const { revision, location } = duties;
+    const isForgiven = port.nowUnixMs() - (this.#failure?.atUnixMs ?? 0) > FAILURE_KEPT_MS;
+    if (revision !== this.#revision || isForgiven) this.#failure = null;
+    if (this.#progress?.location !== location) this.#progress = null;
+    this.#revision = revision;
+    this.#peers.tell(this.#state());
+    if (location === null) {
+      [this.#trouble, this.#lateSinceMs] = [null, port.nowMs()];
+      return port.keepFrom(null);
+    }
+    const situation = this.#situation();
+    const { appliedUpTo } = port.standing();
+    // Where this node could go on. After a gap it keeps all that it can, for the backup that is on its way.
+    const after = situation.progress && nextSegmentStart(situation.progress, situation.archivers.slice(0, 1));
+    port.keepFrom((after?.slot ?? 0) + 1);
+    this.#judge(situation);
+    this.#cuts = this.#cuts.filter(({ slot }) => slot > (after?.slot ?? 0)).slice(-MAX_CUTS);
+    const own = { memberSlot: port.self.memberSlot, appliedUpTo, fullAtSlot: this.#cuts[0]?.slot ?? 0 };
+    const step = this.#knowsLatestDuties() ? nextArchiverStep(situation, own) : null;
+    await (step === null ? this.#cutIfFull(after?.slot ?? 0) : this.#take(step, location));
+  }
+
+  /**
+   * Sends the log up to `cut` at once, whoever is first in line, because this node is about to stop and the others may be
+   * stopping too. `untilUnixMs` 0: no quorum has confirmed a time for the cut. Rejects with the reason.
+   */
+  async sendTail(cut: SegmentBoundary): Promise<void> {
+    const location = this.#port.duties()?.location;
+    if (!location || !this.#knowsLatestDuties()) return;
+    // Just after a start, or after the first backup, this node does not know yet where the archive ends.
+    const known = this.#progress?.location === location ? this.#progress : null;
+    const progress = known?.log?.historyId ? known : await this.#port.list(0, { isStopping: true });
+    const after = nextSegmentStart(progress, this.#situation().archivers.slice(0, 1));
+    if (after === null || cut.slot <= after.slot) return;
+    const untilUnixMs = Math.max(cut.untilUnixMs, after.untilUnixMs);
+    await this.#port.send(after, { ...cut, untilUnixMs }, after !== progress.log);
+  }
+
+  /** See `backupWantedAfter`. */
+  get backupWantedAfter(): number | null {
+    return backupWantedAfter(this.#situation());
+  }
+
+  /** Where the archived log ends. It has a checksum only if a node has found that in its own log. */
+  get archivedUpTo(): LogPoint | null {
+    return this.#progress?.log ?? null;
+  }
+
+  report(): ArchivingReport {
+    const progress = this.#progress;
+    return {
+      version: progress?.version ?? 0,
+      ...(progress && { restorable: latestRestorablePoint(progress) }),
+      trouble: this.#trouble,
+    };
+  }
+
+  #state(): ArchiverState {
+    const { leads, isAble, firstSlot, sentUnixMs } = this.#port.standing();
+    const work = { progress: this.#progress, isBusy: this.#isBusy, failure: this.#failure };
+    return { revision: this.#revision, leads, isAble, firstSlot, sentUnixMs, ...work };
+  }
+
+  #situation(): ArchivingState {
+    const own = { ...this.#state(), memberSlot: this.#port.self.memberSlot };
+    const archivers = [own, ...this.#peers.others.filter(({ revision }) => revision === own.revision)];
+    return { archivers, progress: this.#progress, nowUnixMs: this.#port.nowUnixMs() };
+  }
+
+  /** With earlier duties, this node might not encrypt, or send to a store that was given up. */
+  #knowsLatestDuties(): boolean {
+    return !this.#peers.awaitsNewcomer && this.#peers.others.every(({ revision }) => revision <= this.#revision);
+  }
+
+  /** Every node does this, because any of them may be the one that sends after an outage. */
+  async #cutIfFull(sentSlot: number): Promise<void> {
+    const port = this.#port;
+    if (this.#isCutting || port.bytesAfter(this.#cuts.at(-1)?.slot ?? sentSlot) < SEGMENT_BYTES) return;
+    this.#isCutting = true;
+    const cut = await port.cut().catch(() => null);
+    if (cut !== null) this.#cuts.push(cut);
+    this.#isCutting = false;
+  }
+
+  async #take(step: ArchiverStep, location: string): Promise<void> {
+    const port = this.#port;
+    const revision = this.#revision;
+    this.#isBusy = true;
+    this.#peers.tell(this.#state());
+    try {
+      const progress = await (step.kind === 'list' ? this.#list(location) : this.#send(step.after));
+      const version = Math.max((this.#progress?.version ?? 0) + 1, port.nowUnixMs());
+      if (location === port.duties()?.location) this.#progress = { ...progress, location, version };
+    } catch (error) {
+      const text = `${port.self.name} could not send the log to the backup destination: ${(error as Error).message.replace(/\.$/, '')}.`;
+      if (revision !== port.duties()?.revision) return;
+      if (text !== this.#failure?.text) port.onFailure(text);
+      this.#failure = { text, atUnixMs: port.nowUnixMs(), version: this.#progress?.version ?? 0 };
+    } finally {
+      this.#isBusy = false;
+      this.#peers.tell(this.#state());
+    }
+  }
+
+  async #list(location: string): Promise<Omit<ArchivingProgress, 'version'>> {
+    const { archivers, progress: before, nowUnixMs } = this.#situation();
+    const listed = { atUnixMs: nowUnixMs, sentUnixMs: sentUnixMsOf(archivers) };
+    const ends = await this.#port.list((before?.log ?? before?.backup)?.untilUnixMs ?? 0);
+    const { misses = 0 } = before ?? {};
+    const isNewMiss =
+      misses === 0
+        ? nextSegmentStart(ends, this.#situation().archivers) === null
+        : listed.sentUnixMs > (before?.listed.sentUnixMs ?? 0);
+    return { ...ends, location, listed, misses: misses + Number(isNewMiss) };
+  }
+
+  async #send(after: LogPoint): Promise<ArchivingProgress> {
+    const before = this.#progress as ArchivingProgress;
+    // Also for a cut from earlier, this proves that the node's log is still the cluster's.
+    const now = await this.#port.cut();
+    const cut = this.#cuts.find(({ slot }) => slot > after.slot) ?? now;
+    await this.#port.send(after, cut, after !== before.log);
+    this.#failure = null;
+    const misses = after === before.log && cut === now ? 0 : before.misses;
+    return { ...before, log: { ...cut, historyId: after.historyId }, misses };
+  }
+
+  /** A trouble keeps its condition until it ends, so that one outage gives one alert. */
+  #judge({ archivers, progress, nowUnixMs }: ArchivingState): void {
+    const { appliedUpTo, isAble } = this.#port.standing();
+    const log = progress?.log ?? null;
+    const allowedMs =
+      SEGMENT_INTERVAL_MS + (log !== null && appliedUpTo <= log.slot ? IDLE_SEGMENT_INTERVAL_MS : SEGMENT_INTERVAL_MS);
+    const isInTime = log !== null && nowUnixMs - log.untilUnixMs < allowedMs;
+    const failure = lastFailureOf(archivers);
+    const hasFailed = failure !== null && failure.version >= (progress?.version ?? 0);
+    const isStuck = progress !== null && nextSegmentStart(progress, archivers) === null;
+    // The first backup may take long, and has troubles of its own.
+    const awaitsFirst = isStuck && log === null && !hasFailed;
+    if (isInTime) this.#trouble = null;
+    // Without a quorum nothing is written.
+    if (isInTime || awaitsFirst || !isAble) this.#lateSinceMs = this.#port.nowMs();
+    if (this.#port.nowMs() - this.#lateSinceMs < TROUBLE_AFTER_MS) return;
+    const isRecent = failure !== null && failure.atUnixMs > (log?.untilUnixMs ?? 0);
+    const cause = hasFailed || (isRecent && !isStuck) ? failure?.text : undefined;
+    const condition = this.#trouble?.condition ?? (cause === undefined ? 'backupOverdue' : 'backupFailed');
+    this.#trouble = { condition, ...describeTrouble(cause, isStuck) };
+  }
+}
+
+function describeTrouble(cause: string | undefined, isStuck: boolean): Omit<BackupProblem, 'condition'> {
+  const gap = 'The archived log has a gap, because the nodes no longer have all the missing entries.';
+  if (cause !== undefined)
+    return {
+      text: isStuck ? `${cause} ${gap}` : cause,
+      nextStep: `Fix the cause. The nodes then ${isStuck ? 'take a backup and resume archiving' : 'archive the rest of the log'} automatically.`,
+    };
+  if (isStuck)
+    return {
+      text: gap,
+      nextStep:
+        'Archiving resumes with the next backup, which the nodes take automatically. To take it immediately, test the backups.',
+    };
+  return {
+    text: `The archived log is more than ${formatDuration(TROUBLE_AFTER_MS)} behind.`,
+    nextStep: 'Check that the connection to the backup destination is fast enough to keep up with client writes.',
+  };
+}

@@ -1,0 +1,102 @@
+/** What the log in the store needs next, and which node does it. Pure: each node computes it from what all have told. */
+import type {
+  LogPoint,
+  ArchivingProgress,
+  ArchiverState,
+  ArchiveEnds,
+} from '../../shared/contract/services/archiving.ts';
+import { followersFirst } from './peer-states.ts';
+
+/** Half of the minute that the store may be behind. The rest is for the transfer, and for another node to take over. */
+export const SEGMENT_INTERVAL_MS = 30_000;
+/** So often an idle cluster says that nothing was written, and any cluster checks that the store still has its files. */
+export const IDLE_SEGMENT_INTERVAL_MS = 600_000;
+const RETRY_MS = 10_000;
+/** Each attempt pauses its node for a moment. So while the store is away, the leader tries only this often. */
+const LEADER_REST_MS = 300_000;
+const FIRST_BACKOFF_MS = 120_000;
+
+export interface ArchiverPeer extends ArchiverState {
+  readonly memberSlot: number;
+}
+
+export interface ArchivingState {
+  /** This node, and the others that it hears and that have the same duties. */
+  readonly archivers: readonly ArchiverPeer[];
+  readonly progress: ArchivingProgress | null;
+  readonly nowUnixMs: number;
+}
+
+/** Also true after the clock was set back. */
+const hasPassed = (ms: number, sinceUnixMs: number, nowUnixMs: number) => Math.abs(nowUnixMs - sinceUnixMs) >= ms;
+
+/** The latest point that the store can restore. */
+export function latestRestorablePoint({ backup, log }: ArchiveEnds): LogPoint | null {
+  if (backup === null || log === null) return backup;
+  return (log.slot - backup.slot || log.untilUnixMs - backup.untilUnixMs) >= 0 ? log : backup;
+}
+
+/** Where the next piece begins: after the last one, or after a later backup if no node has that part. null: nowhere. */
+export function nextSegmentStart({ backup, log }: ArchiveEnds, archivers: readonly ArchiverPeer[]): LogPoint | null {
+  if (backup === null) return null;
+  const holders = archivers.some(({ isAble }) => isAble) ? archivers.filter(({ isAble }) => isAble) : archivers;
+  const isHeld = (point: LogPoint | null) => point !== null && holders.some((one) => one.firstSlot <= point.slot + 1);
+  return [log, backup].find(isHeld) ?? null;
+}
+
+/** Followers go before the leader, which has more to do. Those that have failed go last, and take turns. */
+export function preferredArchiver({ archivers, progress }: ArchivingState): ArchiverPeer | undefined {
+  const from = progress && nextSegmentStart(progress, archivers);
+  const placeOf = ({ failure, leads }: ArchiverPeer) => (failure ? failure.atUnixMs + (leads ? LEADER_REST_MS : 0) : 0);
+  return archivers
+    .filter(({ isAble, firstSlot }) => isAble && (from === null || firstSlot <= from.slot + 1))
+    .sort((a, b) => placeOf(a) - placeOf(b) || followersFirst(a, b))[0];
+}
+
+export function sentUnixMsOf(archivers: readonly ArchiverPeer[]): number {
+  return Math.max(0, ...archivers.map(({ sentUnixMs }) => sentUnixMs));
+}
+
+export function lastFailureOf(archivers: readonly ArchiverPeer[]): ArchiverPeer['failure'] {
+  return archivers.flatMap(({ failure }) => failure ?? []).sort((a, b) => b.atUnixMs - a.atUnixMs)[0] ?? null;
+}
+
+export type ArchiverStep = { readonly kind: 'list' } | { readonly kind: 'send'; readonly after: LogPoint };
+
+/** `fullAtSlot`: where this node has ended a piece because of its size. */
+export function nextArchiverStep(
+  situation: ArchivingState,
+  own: { readonly memberSlot: number; readonly appliedUpTo: number; readonly fullAtSlot: number },
+): ArchiverStep | null {
+  const { archivers, progress, nowUnixMs } = situation;
+  const first = preferredArchiver(situation);
+  if (first?.memberSlot !== own.memberSlot || archivers.some(({ isBusy }) => isBusy)) return null;
+  const failure = lastFailureOf(archivers);
+  if (first.failure !== null && !hasPassed(RETRY_MS, failure?.atUnixMs ?? 0, nowUnixMs)) return null;
+  if (progress === null) return { kind: 'list' };
+  const { listed, version, misses } = progress;
+  const after = nextSegmentStart(progress, archivers);
+  // A piece that has failed may have arrived all the same. A listing is also the cheaper way to find the store still away.
+  const isInDoubt = archivers.some((one) => one.failure !== null && one.failure.version >= version);
+  const isOutdated =
+    sentUnixMsOf(archivers) > listed.sentUnixMs || hasPassed(IDLE_SEGMENT_INTERVAL_MS, listed.atUnixMs, nowUnixMs);
+  if (isInDoubt || isOutdated || (after === null && misses === 0)) return { kind: 'list' };
+  if (after === null) return null;
+  // A node of an earlier release has not compared the archive with its log.
+  if (after.historyId === undefined) return { kind: 'list' };
+  const everyMs = own.appliedUpTo > after.slot ? SEGMENT_INTERVAL_MS : IDLE_SEGMENT_INTERVAL_MS;
+  const isDue =
+    after !== progress.log || own.fullAtSlot > after.slot || hasPassed(everyMs, after.untilUnixMs, nowUnixMs);
+  return isDue ? { kind: 'send', after } : null;
+}
+
+/**
+ * The time up to which the backups are of no use to the log, if a new one should be taken now. If that does not help, for
+ * example because the log outruns the store, the wait doubles each time.
+ */
+export function backupWantedAfter({ archivers, progress, nowUnixMs }: ArchivingState): number | null {
+  if (progress === null || progress.misses === 0 || nextSegmentStart(progress, archivers) !== null) return null;
+  const { sentUnixMs } = progress.listed;
+  const waitMs = progress.misses === 1 ? 0 : FIRST_BACKOFF_MS * 2 ** (progress.misses - 2);
+  return hasPassed(waitMs, sentUnixMs, nowUnixMs) ? sentUnixMs : null;
+}

@@ -1,0 +1,154 @@
+/** Connects the shipper to a running node: its log, its disk, the other members and the sender. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { PaxosEntry } from '../../shared/contract/cluster/peer.ts';
+import type { BackupJobOf, DestinationWithLogin } from '../../shared/contract/services/backup-jobs.ts';
+import { compareWithLog } from '../../shared/contract/services/histories.ts';
+import type { LogPoint, ArchiverState } from '../../shared/contract/services/archiving.ts';
+import { type SegmentHeader, ArchivedSegmentWriter } from '../../shared/formats/segment-format.ts';
+import { EntryDamagedError } from '../../storage/errors.ts';
+import type { Storage } from '../../storage/storage.ts';
+import { findArchiveResumePoints, type ArchiveHistoryPort } from './archive-history.ts';
+import { type JobLimits, jobTimeoutError } from './run-job.ts';
+import { sendToDestination } from './sender.ts';
+import { type SegmentBoundary, LogArchiver, type ArchiverPort } from './archiver.ts';
+
+/** What only the running node has. */
+export interface LogSource extends Pick<ArchiverPort, 'nowUnixMs' | 'tell' | 'cut'> {
+  /** What this node has applied, without asking a quorum. */
+  readonly applied: () => Promise<Omit<SegmentBoundary, 'untilUnixMs'>>;
+  /** A majority has confirmed this node's log. */
+  readonly isAgreed: () => boolean;
+  readonly log: Pick<Storage, 'firstSlot' | 'bytesBetween' | 'readEntries'>;
+  readonly standing: () => Pick<ArchiverState, 'leads' | 'isAble'> & { readonly appliedUpTo: number };
+  /** Asks that the log be kept from this slot on, but not more of it than these bytes. null: nothing is needed. */
+  readonly keep: (retention: { readonly fromSlot: number; readonly mostBytes: number } | null) => void;
+  /** What is kept only for that. */
+  readonly keptBytes: () => number;
+}
+
+export interface ArchiverParts extends LogSource, Pick<ArchiverPort, 'self' | 'duties' | 'peers' | 'onFailure'> {
+  readonly history: ArchiveHistoryPort;
+  readonly sentUnixMs: () => number;
+  /** Free beyond what the log and a new backup need. */
+  readonly spareBytes: () => Promise<number>;
+  /** Gives a job what the present duties say. The signal ends the job when those change. */
+  readonly prepare: (bytes: number) => Promise<{
+    readonly job: Pick<BackupJobOf<'sendPiece'>, 'folder' | 'keepFreeBytes' | 'recipients'> & {
+      readonly store: DestinationWithLogin;
+    };
+    readonly limits: JobLimits;
+    readonly onWritten: (point: LogPoint) => void;
+  }>;
+}
+
+export const MAX_UNARCHIVED_BYTES = 2 ** 30;
+const MEASURE_INTERVAL_MS = 5000;
+/** Takes the node about a millisecond. */
+const READ_BYTES = 256 * 1024;
+/** The log notes that a slot is decided a moment after the slot is applied. */
+const DECIDED = { lookEveryMs: 50, withinMs: 10_000 };
+
+/** The whole stop must fit into the ten seconds that a service manager waits, and into half of `STOP_LOCK_TTL_MS`. */
+const TAIL_MS = 5000;
+const CONFIRM_MS = 200;
+
+/**
+ * Call this when a node begins to stop, and the returned function when it has answered its last client. That archives every
+ * write that the node has acknowledged, or rejects with the reason.
+ */
+export function prepareFinalSegment(log: LogSource, archiver: LogArchiver): () => Promise<void> {
+  // Neither may be possible later, because the other nodes may be stopping too.
+  const wasAgreed = log.isAgreed();
+  const confirmed = log.cut().then(
+    ({ untilUnixMs }) => untilUnixMs,
+    () => 0,
+  );
+  const send = async () => {
+    const untilUnixMs = await Promise.race([confirmed, sleep(CONFIRM_MS, 0)]);
+    if (wasAgreed || log.isAgreed()) await archiver.sendTail({ ...(await log.applied()), untilUnixMs });
+  };
+  const giveUp = () => sleep(TAIL_MS, null, { ref: false }).then(() => Promise.reject(jobTimeoutError(TAIL_MS)));
+  return () => Promise.race([send(), giveUp()]);
+}
+
+export function createArchiver(parts: ArchiverParts): LogArchiver {
+  const { log, history } = parts;
+  let damagedSlot = 0;
+  let mostBytes = MAX_UNARCHIVED_BYTES;
+  let measureAtMs = 0;
+  const firstSlot = () => Math.max(log.firstSlot, damagedSlot + 1);
+  const measure = async () => {
+    measureAtMs = Number.POSITIVE_INFINITY;
+    // Half, so that the backups on this host keep room too.
+    const roomBytes = ((await parts.spareBytes().catch(() => 0)) + parts.keptBytes()) / 2;
+    mostBytes = Math.min(MAX_UNARCHIVED_BYTES, roomBytes);
+    measureAtMs = performance.now() + MEASURE_INTERVAL_MS;
+  };
+  async function* bytesOf(head: SegmentHeader) {
+    try {
+      yield* encodeSegment(head, log);
+    } catch (error) {
+      // Another node sends that part, or a backup covers it.
+      if (error instanceof EntryDamagedError) damagedSlot = error.slot;
+      throw error;
+    }
+  }
+  const send = async (after: LogPoint, cut: SegmentBoundary, isFirst: boolean) => {
+    const { slot: lastSlot, ...rest } = cut;
+    const [from, historyId] = [after.slot + 1, after.historyId ?? history.generationId];
+    const head = { ...rest, generationId: historyId, firstSlot: from, lastSlot };
+    // Another node may have listed the archive, and may not have the same log.
+    if (lastSlot < after.slot || compareWithLog([after], history.log()) === 'differs')
+      throw new Error(`the archive ends at slot ${after.slot} of a history that this cluster does not have`);
+    const link = { before: after.checksum, after: cut.checksum };
+    const { job, limits, onWritten } = await parts.prepare(log.bytesBetween(from, lastSlot));
+    await sendToDestination(
+      { ...job, kind: 'sendPiece', piece: head, isFirst, link, sentBy: parts.self.memberSlot },
+      limits,
+      bytesOf(head),
+    );
+    onWritten({ ...cut, historyId });
+  };
+  // Until the duties are read, all of it may be needed.
+  parts.keep({ fromSlot: 1, mostBytes });
+  return new LogArchiver({
+    ...parts,
+    nowMs: () => performance.now(),
+    standing: () => ({ ...parts.standing(), firstSlot: firstSlot(), sentUnixMs: parts.sentUnixMs() }),
+    bytesAfter: (slot) => log.bytesBetween(Math.max(slot + 1, log.firstSlot), parts.standing().appliedUpTo),
+    // A node that stops may have no quorum left, and leaves the archive alone if it seems to differ.
+    list: (sinceUnixMs, options) =>
+      findArchiveResumePoints(
+        options?.isStopping ? { ...history, catchUp: async () => undefined } : history,
+        sinceUnixMs,
+      ),
+    send,
+    keepFrom: (fromSlot) => {
+      if (fromSlot !== null && performance.now() >= measureAtMs) void measure();
+      parts.keep(fromSlot === null ? null : { fromSlot, mostBytes });
+    },
+  });
+}
+
+/** A chunk is valid until the next is requested. Throws what reading the log throws. */
+export async function* encodeSegment(
+  head: SegmentHeader,
+  log: Pick<Storage, 'readEntries'>,
+): AsyncIterable<Uint8Array> {
+  const writer = new ArchivedSegmentWriter(head);
+  const memory = Buffer.allocUnsafeSlow(READ_BYTES);
+  const read = async (slot: number): Promise<PaxosEntry[]> => {
+    for (let waitedMs = 0; waitedMs < DECIDED.withinMs; waitedMs += DECIDED.lookEveryMs) {
+      const entries = await log.readEntries(slot, READ_BYTES, memory);
+      if (entries.length > 0) return entries.slice(0, head.lastSlot + 1 - slot);
+      await sleep(DECIDED.lookEveryMs);
+    }
+    throw new Error(`its disk does not have slot ${slot} yet`);
+  };
+  yield writer.start;
+  for (let slot = head.firstSlot; slot <= head.lastSlot; ) {
+    const entries = await read(slot);
+    slot += entries.length;
+    yield writer.add(entries);
+  }
+}

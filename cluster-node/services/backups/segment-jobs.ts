@@ -1,0 +1,174 @@
+/** What jobs do with the pieces of log in a store. */
+import { crc32 } from 'node:zlib';
+import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
+import {
+  type BackupMetadata,
+  type ParsedBackupName,
+  METADATA_SUFFIX,
+  parseBackupMetadata,
+} from '../../shared/contract/services/backups.ts';
+import { beginsHistory, conflictingSegments } from '../../shared/contract/services/histories.ts';
+import {
+  isUnverifiedSegment,
+  type NamedSegment,
+  segmentFolderOf,
+  segmentNamePrefix,
+  readSegmentName,
+} from '../../shared/contract/services/segments.ts';
+import { type SegmentReceipt, receiptName, withSegmentChecksums } from '../../shared/formats/receipt-name.ts';
+import { finishedNameOf } from './folder-store.ts';
+import { listReceipts } from './receipts.ts';
+import { backupsNewestFirst } from './retention.ts';
+import { type ByteChunks, MAX_METADATA_BYTES, type BackupStorage, readBoundedText } from './store.ts';
+
+/** Pieces and backups are dated by different clocks. */
+export const MAX_CLOCK_SKEW_MS = 600_000;
+const REMOVED_AT_ONCE = 16;
+/** A store that deletes nothing collects thousands of expired backups, and must not use up the job's time. */
+const READ_NOTES_MS = 10_000;
+/** What is left then goes after the next backup. */
+export const PRUNE_SEGMENTS_MS = 120_000;
+
+interface SegmentOrder {
+  readonly name: string;
+  /** Missing: it gets no receipt. */
+  readonly sender?: Pick<SegmentReceipt, 'sentBy' | 'keyId' | 'link'> | undefined;
+}
+
+/** Writes a piece and reads it back. It compares a CRC-32, because SHA-256 would be half of the job's work. */
+export async function putSegment(
+  store: BackupStorage,
+  { name, sender }: SegmentOrder,
+  bytes: ByteChunks,
+): Promise<void> {
+  const [sent, read] = [new StreamChecksum(), new StreamChecksum()];
+  async function* tallied() {
+    for await (const chunk of bytes) yield sent.add(chunk);
+    if (sender === undefined) return;
+    // Before the piece appears, so that a crash leaves no piece without its receipt.
+    const receipt = { name, ...sender, bytes: sent.bytes, crc: sent.crc };
+    const names = new Set([receipt, { ...receipt, link: undefined }].map(receiptName));
+    for (const one of names) await store.write(one, []);
+  }
+  await store.write(name, tallied());
+  for await (const chunk of store.read(name)) read.add(chunk);
+  if (read.bytes === sent.bytes && read.crc === sent.crc) return;
+  if (await matchesReceipt(store, name, read)) return;
+  // A store that refuses to delete it must not hide the cause.
+  await store.remove(name).catch(() => undefined);
+  throw new Error(`${store.location} returned an archived segment that differs from the data written`);
+}
+
+/** Nodes that stop together may each write the same segment under one name, and encryption makes their bytes differ. */
+async function matchesReceipt(store: BackupStorage, name: string, { bytes, crc }: StreamChecksum): Promise<boolean> {
+  const segment = readSegmentName(name);
+  if (segment === null) return false;
+  const { clusterId } = parseGenerationId(segment.generationId);
+  const receipts = await listReceipts(store, clusterId, segment.untilUnixMs);
+  return receipts.some((one) => one.name === name && one.bytes === bytes && one.crc === crc);
+}
+
+export class StreamChecksum {
+  bytes = 0;
+  crc = 0;
+
+  add(chunk: Uint8Array): Uint8Array {
+    // zlib may answer an empty buffer with its initial value.
+    if (chunk.length > 0) this.crc = crc32(chunk, this.crc);
+    this.bytes += chunk.length;
+    return chunk;
+  }
+}
+
+export async function readBackupMetadata(store: BackupStorage, name: string): Promise<BackupMetadata | null> {
+  return parseBackupMetadata((await readBoundedText(store.read(name + METADATA_SUFFIX), MAX_METADATA_BYTES)) ?? '');
+}
+
+/** Also for an unfinished file. */
+export function segmentOfFileName(name: string): NamedSegment | null {
+  return readSegmentName(finishedNameOf(name));
+}
+
+/**
+ * The backups on both sides of a fork stay as long as an older backup does. The new history's segments need its first
+ * backup. Without a log, the last backup before the fork is all that is left of the discarded history.
+ */
+export async function withoutForkBackups(
+  store: BackupStorage,
+  { expired, backups }: { expired: ReadonlySet<string>; backups: readonly ParsedBackupName[] },
+): Promise<Set<string>> {
+  const sorted = backupsNewestFirst(backups, Infinity);
+  const untilMs = performance.now() + READ_NOTES_MS;
+  const mayBeginHistory = async (backup: ParsedBackupName | undefined) => {
+    if (backup === undefined) return false;
+    if (performance.now() > untilMs) return true;
+    return readBackupMetadata(store, backup.name).then(
+      (note) => note !== null && beginsHistory(note),
+      () => true,
+    );
+  };
+  const rest = new Set(expired);
+  const oldestKept = sorted.findLastIndex(({ name }) => !expired.has(name));
+  for (const [at, backup] of sorted.entries()) {
+    if (at > oldestKept || !expired.has(backup.name)) continue;
+    if ((await mayBeginHistory(backup)) || (await mayBeginHistory(sorted[at - 1]))) rest.delete(backup.name);
+  }
+  return rest;
+}
+
+/** Deletes the pieces that lie wholly before the oldest backup that is kept. Returns why that has failed, or null. */
+export async function pruneSegments(store: BackupStorage, oldest: ParsedBackupName): Promise<string | null> {
+  const { clusterId, createdAtUnixMs } = oldest;
+  const untilMs = performance.now() + PRUNE_SEGMENTS_MS;
+  try {
+    const names = await store.namesIn(segmentFolderOf(clusterId), {
+      before: segmentNamePrefix(clusterId, createdAtUnixMs),
+    });
+    const note = names.length === 0 ? null : await readBackupMetadata(store, oldest.name).catch(() => null);
+    // The slots decide, because the backup's clock may have been ahead.
+    const isExpired = ({ generationId, lastSlot, untilUnixMs }: NamedSegment) =>
+      generationId === note?.generationId
+        ? lastSlot <= (note.slot ?? 0)
+        : untilUnixMs < createdAtUnixMs - MAX_CLOCK_SKEW_MS;
+    const expired = names.filter((name) => {
+      const segment = segmentOfFileName(name);
+      return segment !== null && isExpired(segment);
+    });
+    await removeUntil(store, expired, untilMs);
+    return null;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+/**
+ * Only the segments after the `previous` backup are still verified. A receipt that shows a doubtful join stays as long as its
+ * segment, because the restorable periods depend on it. Returns why the deletion has failed, or null.
+ */
+export async function pruneReceipts(
+  store: BackupStorage,
+  { oldest, previous }: Record<'oldest' | 'previous', ParsedBackupName>,
+): Promise<string | null> {
+  const untilMs = performance.now() + PRUNE_SEGMENTS_MS;
+  try {
+    const receipts = await listReceipts(store, previous.clusterId);
+    const segments = withSegmentChecksums(
+      receipts.flatMap(({ name }) => readSegmentName(name) ?? []),
+      receipts,
+    );
+    const contradicting = conflictingSegments(segments).flatMap(({ ended, next }) => [ended, next]);
+    const doubtful = new Set([...segments.filter(isUnverifiedSegment), ...contradicting].map(({ name }) => name));
+    const isExpired = ({ name }: SegmentReceipt) =>
+      (readSegmentName(name)?.untilUnixMs ?? Infinity) <
+      (doubtful.has(name) ? oldest : previous).createdAtUnixMs - MAX_CLOCK_SKEW_MS;
+    await removeUntil(store, receipts.filter(isExpired).map(receiptName), untilMs);
+    return null;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+async function removeUntil(store: BackupStorage, names: readonly string[], untilMs: number): Promise<void> {
+  for (let at = 0; at < names.length && performance.now() < untilMs; at += REMOVED_AT_ONCE)
+    await Promise.all(names.slice(at, at + REMOVED_AT_ONCE).map((name) => store.remove(name)));
+}

@@ -1,0 +1,52 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { ProgressTimeout, type ProgressSigns } from './progress-timeout.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => {
+  vi.restoreAllMocks();
+  vi.useRealTimers();
+});
+
+/** How long a patience of 4 s lasts. */
+async function lasts(
+  signs: ProgressSigns = {},
+  meanwhile: (patience: ProgressTimeout) => unknown = () => {},
+): Promise<number | null> {
+  const beganAtMs = Date.now();
+  let lastedMs: number | null = null;
+  meanwhile(new ProgressTimeout(4000, () => (lastedMs = Date.now() - beganAtMs), signs));
+  await vi.runAllTimersAsync();
+  return lastedMs;
+}
+
+it('ends one limit after the last progress, unless it is stopped', async () => {
+  expect(await lasts()).toBe(4000);
+  expect(await lasts({}, ({ progress }) => [3900, 7800, 11_250].map((ms) => setTimeout(progress, ms)))).toBe(15_250);
+  expect(await lasts({}, ({ stop }) => setTimeout(stop, 3999))).toBeNull();
+});
+
+it('does not end right after this process has stood still', async () => {
+  let stoodMs = 0;
+  vi.spyOn(performance, 'now').mockImplementation(() => Date.now() + stoodMs);
+  expect(await lasts({}, () => setTimeout(() => (stoodMs = 60_000), 3500))).toBe(5000);
+});
+
+it('ends in a process that is always late', async () => {
+  vi.spyOn(performance, 'now').mockImplementation(() => 10 * Date.now());
+  expect(await lasts()).toBe(8000);
+});
+
+it('is stretched by signs of life, but not for ever', async () => {
+  expect(await lasts({ isSlow: () => true })).toBeCloseTo(80_000, -2);
+  expect(await lasts({ measure: async () => Date.now() })).toBe(85_000);
+});
+
+it('goes on while a measured figure grows', async () => {
+  const figures = [5, 6, null, 7];
+  expect(await lasts({ measure: async () => (figures.length > 0 ? (figures.shift() ?? null) : 7) })).toBe(8000);
+});
+
+it.each([async () => 5, () => Promise.reject(new Error('lost')), () => new Promise<never>(() => {})])(
+  'gains nothing from a figure that stands, fails or never comes: %#',
+  async (measure) => expect(await lasts({ measure })).toBe(4000),
+);

@@ -1,0 +1,11 @@
+import { expect, test } from 'vitest';
+import { RecentPathProblems } from './link-problems.ts';
+
+test('a link that recovers from a stalled handshake does not lose large packets', () => {
+  const flaws = new RecentPathProblems();
+  flaws.record(2, 'largePackets', 0);
+  flaws.record(2, 'corrupted', 0);
+  flaws.record(3, 'largePackets', 9000);
+  flaws.onConnected(2);
+  expect(flaws.at(9000)).toMatchObject([{ flaw: 'corrupted' }, { memberSlot: 3 }]);
+});

@@ -1,0 +1,71 @@
+import { renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, expect, test } from 'vitest';
+import { failOnce, temporaryDisk } from '../../test/fixtures/temporary-disk.ts';
+import { FileMonitor, type WatchedFile } from './file-monitor.ts';
+
+let path: string;
+let watch: FileMonitor;
+beforeEach(() => {
+  path = join(temporaryDisk(), 'file');
+  writeFileSync(path, 'abc');
+  watch = new FileMonitor();
+});
+
+const lossOf = async (file: Partial<WatchedFile> = {}) => (await watch.lost([{ path, ...file }]))[0]?.how ?? 'intact';
+const touch = () => utimesSync(path, 1, 1);
+const replace = () => {
+  writeFileSync(`${path}.new`, 'abc');
+  renameSync(`${path}.new`, path);
+};
+
+const changes: [string, Partial<WatchedFile>, string, () => void][] = [
+  ['deleted', {}, 'gone', () => rmSync(path)],
+  ['replaced', { isInUse: true }, 'replaced', replace],
+  ['shortened', { isInUse: true }, 'changed', () => writeFileSync(path, 'a')],
+  ['modified', {}, 'changed', touch],
+  ['modified', { isInUse: true }, 'intact', touch],
+];
+for (const first of ['accept', 'lost'] as const)
+  test.for(changes)(`a file that is %s after "${first}" (%o) stays %s`, async ([, file, how, change]) => {
+    await watch[first]([{ path, ...file }]);
+    change();
+    expect([await lossOf(file), await lossOf(file)]).toEqual([how, how]);
+  });
+
+test('a file that is seen for the first time must exist and have its size', async () => {
+  expect([await lossOf({ sizeBytes: 4 }), await lossOf({ sizeBytes: 3 })]).toEqual(['changed', 'intact']);
+  replace();
+  watch.forget();
+  expect([await lossOf(), await lossOf({ path: join(path, 'below') })]).toEqual(['intact', 'gone']);
+});
+
+test('a file that was already missing at the start is not reported', async () => {
+  rmSync(path);
+  await watch.accept([{ path }]);
+  expect(await lossOf()).toBe('intact');
+});
+
+test('a file that the node can no longer reach is lost, and other errors are thrown', async () => {
+  for (const code of ['EACCES', 'ESTALE']) {
+    void failOnce('stat', path, code);
+    expect(await lossOf()).toBe('gone');
+  }
+  void failOnce('stat', path, 'EIO');
+  await expect(lossOf()).rejects.toThrow('EIO');
+  void failOnce('read', path, 'EIO');
+  await expect(watch.overwritten({ path, offset: 0 })).rejects.toThrow('EIO');
+});
+
+test('an overwritten file shows at the newest write, or once at the write before', async () => {
+  const changed = [{ path, how: 'changed' }];
+  const at = (offset: number) => watch.overwritten({ path, offset });
+  expect([await at(0), await at(1)]).toEqual([[], []]);
+  writeFileSync(path, 'aXc');
+  expect([await at(2), await at(2)]).toEqual([changed, []]);
+  writeFileSync(path, 'new');
+  watch.forget();
+  expect([await at(0), await at(3)]).toEqual([[], changed]);
+  rmSync(path);
+  expect(await at(0)).toEqual(changed);
+});

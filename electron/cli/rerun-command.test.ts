@@ -1,0 +1,51 @@
+import { expect, it } from 'vitest';
+import { rerunCommand, withActualCommandName, commandLine } from './rerun-command.ts';
+
+it.each([
+  ['adds an option', 'kv put a 2', { '--seen': '4' }, 'synod kv put a 2 --seen 4'],
+  ['replaces an option', 'kv put --seen 1 a 2', { '--seen': '4' }, 'synod kv put a 2 --seen 4'],
+  ['replaces an option that was typed with =', 'kv put --seen=1 a 2', { '--seen': '4' }, 'synod kv put a 2 --seen 4'],
+  ['does not repeat a flag', 'cluster apply x --yes', { '--yes': true }, 'synod cluster apply x --yes'],
+  ['adds options before --', 'kv put -- -a --seen', { '--seen': '4' }, 'synod kv put --seen 4 -- -a --seen'],
+  ['puts the state folder first', 'kv del a --state=x --yes', { '--yes': true }, 'synod --state=x kv del a --yes'],
+  ['puts a state folder in two words first', 'kv del a --state x', { '--yes': true }, 'synod --state x kv del a --yes'],
+] as const)('%s', (_name, typed, others, next) => {
+  expect(rerunCommand(others, typed.split(' '))).toBe(next);
+});
+
+it('quotes words for the shell', () => {
+  expect(rerunCommand({ '--confirm': "it's" }, ['kv', 'del', 'a b'])).toBe(`synod kv del 'a b' --confirm 'it'\\''s'`);
+});
+
+it('leaves an option out', () => {
+  expect(rerunCommand({ '--seen': null }, ['kv', 'put', 'a', '--seen=3'])).toBe('synod kv put a');
+  expect(rerunCommand({ '--seen': null, '--yes': false }, ['kv', 'put', '--seen', '3', '--yes', 'a'])).toBe(
+    'synod kv put a',
+  );
+});
+
+it.each([
+  [['host', 'list'], 'See them: synod fault list, or synod kv list.'],
+  [['host', '--state', 'a b', 'list'], "See them: synod --state 'a b' fault list, or synod --state 'a b' kv list."],
+  [
+    ['--state', '/srv/my synod data', 'host'],
+    "See them: synod --state '/srv/my synod data' fault list, or synod --state '/srv/my synod data' kv list.",
+  ],
+  [['--state=x', 'host'], 'See them: synod --state=x fault list, or synod --state=x kv list.'],
+])('adds the state folder of %j to suggested commands', (typed, reported) => {
+  expect(withActualCommandName('See them: synod fault list, or synod kv list.', typed)).toBe(reported);
+  expect(withActualCommandName(reported, typed)).toBe(reported);
+});
+
+it('leaves a complete command unchanged', () => {
+  const typed = ['host', 'remove', 'a', '--gone', '--state', 'dir'];
+  const reported = `To confirm: ${rerunCommand({ '--yes': true }, typed)}`;
+  expect(reported).toBe('To confirm: synod --state dir host remove a --gone --yes');
+  expect(withActualCommandName(reported, typed)).toBe(reported);
+});
+
+it('leaves a quoted word with an apostrophe unchanged', () => {
+  const typed = ['--state', "Ann's synod state"];
+  const hint = `To see it: ${commandLine(['cluster', 'status'], typed)}`;
+  expect(withActualCommandName(hint, typed)).toBe(hint);
+});

@@ -1,0 +1,54 @@
+/** Converts lock and record to the console's view. */
+import type { SharedClusterRecord } from '../../../contract/adoption.ts';
+import type { Failure } from '../../../contract/model.ts';
+import { tryOrNull } from '../../state/basics/attempt.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import { verifyRecord } from './cluster-record.ts';
+import { type RecordCheckContext, refuseForeignRecords, type RecordOnHost } from './judge.ts';
+import type { HostRecords } from './read-host-records.ts';
+
+export function recordView({ seen, hosts, unreached }: HostRecords, judging: RecordCheckContext): SharedClusterRecord {
+  return {
+    behind: staleRecordFailure(seen, judging),
+    lock: lockIn(seen),
+    record: newestIn(seen, judging),
+    hosts: hosts.length,
+    unreached: unreached.map(({ host, error }) => `${host}: ${failureOf(error).message}`),
+  };
+}
+
+export function staleRecordFailure(seen: readonly RecordOnHost[], judging: RecordCheckContext): Failure | null {
+  // Without keys, the cluster has no valid record yet.
+  if (judging.authorities.length === 0) return null;
+  try {
+    refuseForeignRecords(seen, judging);
+    return null;
+  } catch (error) {
+    return failureOf(error);
+  }
+}
+
+/** The lock of another console is more important than an expired one. */
+const weight = { held: 0, foreign: 1, own: 2, expired: 3 } as const;
+
+function lockIn(seen: readonly RecordOnHost[]): SharedClusterRecord['lock'] {
+  const locks = seen.flatMap(({ host, kept: { lock: state, leftSeconds, owner } }) =>
+    state === 'free' ? [] : [{ host, state, leftSeconds, owner: owner && ownerOf(owner) }],
+  );
+  return locks.toSorted((a, b) => weight[a.state] - weight[b.state])[0] ?? null;
+}
+
+function ownerOf({ who, title, sinceUnixMs }: { who: string; title: string; sinceUnixMs: number }) {
+  return { who, title, sinceUnixMs };
+}
+
+function newestIn(seen: readonly RecordOnHost[], { authorities }: RecordCheckContext): SharedClusterRecord['record'] {
+  // `staleRecordFailure` reports an invalid record.
+  const records = seen.flatMap(
+    ({ kept }) => tryOrNull(() => verifyRecord(kept.recordText ?? '', authorities).record) ?? [],
+  );
+  const newest = records.toSorted((a, b) => b.sequence - a.sequence)[0];
+  if (newest === undefined) return null;
+  const { title, who, startedAtUnixMs, result } = newest.lastOperation;
+  return { sequence: newest.sequence, title, who, startedAtUnixMs, result };
+}

@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest';
+import { isOutdated, type OutdatedNode } from './fence-outdated.ts';
+
+/** `begun` and `served`: the newest generations that have. `runs`: the generation of the node's last sample. */
+function stops(at: { begun: number; served: number; hasStoodDown?: boolean; runs?: number }): boolean {
+  const { begun, served, hasStoodDown, runs } = at;
+  const member = { former: hasStoodDown === undefined ? undefined : { hasStoodDown } };
+  const outdated = { cluster: { generation: { number: begun } }, member, generation: served } as OutdatedNode;
+  return isOutdated(outdated, runs === undefined ? null : { generation: runs });
+}
+
+it('stops nobody for a generation that has not served', () => {
+  expect(stops({ begun: 2, served: 1, hasStoodDown: false, runs: 1 })).toBe(false);
+  expect(stops({ begun: 3, served: 2, hasStoodDown: false, runs: 1 })).toBe(false);
+});
+
+it('stops a former member once, and again if it is seen to run', () => {
+  expect(stops({ begun: 2, served: 2, hasStoodDown: false })).toBe(true);
+  expect(stops({ begun: 2, served: 2, hasStoodDown: true })).toBe(false);
+  expect(stops({ begun: 2, served: 2, hasStoodDown: true, runs: 1 })).toBe(true);
+});
+
+it('stops a member only if it runs on earlier data', () => {
+  expect([1, 2].map((runs) => stops({ begun: 2, served: 2, runs }))).toEqual([true, false]);
+  expect(stops({ begun: 2, served: 2 })).toBe(false);
+});

@@ -1,0 +1,47 @@
+/** The steps that keep a node from being installed again on a host that has lost it. */
+import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { advice, objectionFields } from '../../../state/failures/pure/advice.ts';
+import type { StoredCluster } from '../../../state/store/records.ts';
+import { refusalError } from '../../runner/admission.ts';
+import type { HostApply } from '../host/host-apply.ts';
+import { wipedMembers, wipedHostsRefusal, describeWipedNodes } from '../plan/wiped-hosts.ts';
+import { type Rollout, type RolloutStep } from './rollout.ts';
+
+/** `before`: the cluster before this operation. */
+export const refuseWipedHosts = (before: StoredCluster): RolloutStep => ({
+  title: 'Refuse to start a voter without its data',
+  risk: 'none',
+  run(rollout) {
+    const refusal = wipedHostsRefusal(before, rolloutMembers(rollout));
+    if (refusal !== null) throw refusalError(objectionFields([refusal], []));
+  },
+});
+
+/** For a generation that is continued, since no node can be replaced before it serves. */
+export const skipWipedHosts: RolloutStep = {
+  title: 'Leave out the voters that have lost their data',
+  risk: 'none',
+  run(rollout) {
+    const { cluster, hosts, away } = rollout;
+    const emptied = wipedMembers(cluster, rolloutMembers(rollout));
+    rollout.emptied = hosts.filter(({ desired }) => emptied.some(({ nodeId }) => nodeId === desired.member.nodeId));
+    rollout.hosts = hosts.filter((one) => !rollout.emptied.includes(one));
+    if (isMajority(rollout.hosts.length, hosts.length + away.length)) return;
+    const silent = away.map(({ desired }) => desired.host.name);
+    const first = `Bring back ${formatList(silent)} first if you can: the only copy of some writes may be there.`;
+    const check = silent.length === 0 ? [] : [advice(first, { kind: 'checkHosts', hosts: silent })];
+    throw refusalError(objectionFields([describeWipedNodes(cluster.name, emptied, 'recover'), ...check], []));
+  },
+};
+
+export function memberOnHost({ desired: { member, host } }: HostApply) {
+  return { ...member, host: host.name };
+}
+
+export function rolloutMembers({ hosts, away }: Rollout) {
+  return [
+    ...hosts.map((one) => ({ ...memberOnHost(one), holds: one.inspected.holds })),
+    ...away.map((one) => ({ ...memberOnHost(one), holds: undefined })),
+  ];
+}

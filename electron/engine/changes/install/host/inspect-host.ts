@@ -1,0 +1,228 @@
+/**
+ * Examines one host: what is there, what should be there, the steps in between, and what prevents them. Changes
+ * nothing.
+ */
+import { createHash } from 'node:crypto';
+import { posix } from 'node:path';
+import * as z from 'zod';
+import {
+  firstStartPathOf,
+  type HostPaths,
+  hostPaths,
+  KNOWN_DISKS_FILE,
+  type NodePaths,
+  nodeLayout,
+} from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
+import { loginFor } from '../../../hosts/port/host-port.ts';
+import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
+import { parseJsonAs } from '../../../state/basics/attempt.ts';
+import type { FailureFacts } from '../../../state/failures/failure.ts';
+import {
+  dataFoldersOf,
+  generationOf,
+  loggedAddressOf,
+  type StoredCluster,
+  type StoredMember,
+} from '../../../state/store/records.ts';
+import type { FleetStore } from '../../../state/store/store.ts';
+import { consoleTooOld } from '../../runner/downgrade.ts';
+import type { CheckFinding } from '../plan/check-item.ts';
+import { type DesiredStateInput, dataDirOf, desiredHostResources } from '../plan/desired.ts';
+import { type NodeFilesOnHost, parseKnownMemberSlots } from '../plan/wiped-hosts.ts';
+import { type RemovalInput, resourcesToRemove } from '../plan/gone.ts';
+import { type HostStep, planHost } from '../plan/host-plan.ts';
+import type { ObservedHost } from '../plan/observed-host.ts';
+import { findInstallObstacle } from '../plan/obstacles.ts';
+import type { HostResource } from '../plan/resources.ts';
+import { preexistingFolders } from './baseline.ts';
+import type { ClusterContext } from './context.ts';
+import type { DesiredHost } from './desired-host.ts';
+import { fitnessFindingsFor, fitnessChecksFor } from './node-fitness.ts';
+import { type KnownDigest, observeHost } from './observe-script.ts';
+
+export interface InspectedHost {
+  readonly place: HostPaths;
+  readonly gathered: GatheredFacts;
+  readonly observed: ObservedHost;
+  readonly resources: readonly HostResource[];
+  readonly steps: readonly HostStep[];
+  readonly findings: readonly CheckFinding[];
+  readonly obstacle: (FailureFacts & { host: string }) | null;
+  readonly gone: RemovalInput;
+  readonly holds: NodeFilesOnHost;
+  /** The version of the release that the node's files name. Empty: it is not installed. */
+  readonly release: string;
+}
+
+const launchSchema = z.object({ release: z.string() });
+const DIGESTS = 'digests';
+const digestsSchema = z.array(z.object({ path: z.string(), identity: z.string(), digest: z.string() }));
+
+/** `gathered`: recent facts. Throws SshError, FailureError. */
+export async function inspectHost(
+  parts: ClusterContext,
+  desired: DesiredHost,
+  options: { gathered?: GatheredFacts | undefined; signal?: AbortSignal | undefined } = {},
+): Promise<InspectedHost> {
+  const { hostId } = desired.host;
+  const gathered = options.gathered ?? (await parts.port.gather(hostId, options.signal, { again: true }));
+  const place = hostPathsOf(desired.cluster, gathered.facts.home);
+  const shipped = await parts.uploader.describe(gathered.facts.architecture, desired.host.name);
+  const input = { ...inputOf(desired, gathered), place, shipped };
+  const gone: RemovalInput = {
+    place,
+    nodeId: desired.member.nodeId,
+    clusterId: desired.cluster.clusterId,
+    dataFolders: dataFoldersOf(desired.member),
+    isClusterStaying: othersOnHost(parts.store, desired.member).some(
+      (one) => one.clusterId === desired.member.clusterId,
+    ),
+    keepVersions: versionsOfOthers(parts.store, desired.member),
+    kept: preexistingFolders(parts.store, hostId),
+    observed: null,
+  };
+  const isGone = desired.intent === 'gone';
+  const asked = isGone ? resourcesToRemove(gone) : desiredHostResources(input);
+  const known = parts.store.getDocument(DIGESTS, hostId, digestsSchema) ?? [];
+  const request = {
+    host: desired.host.name,
+    login: gathered.facts.user,
+    place,
+    nodeId: desired.member.nodeId,
+    resources: asked,
+    dataDir: dataDirOf(input),
+    checked: [gathered.facts.home, ...dataFoldersOf(desired.member)],
+    known,
+    ...(!isGone && fitnessChecksFor(desired)),
+  };
+  const login = loginFor(desired.cluster, desired.host);
+  const observation = await parts.port.read(observeHost, request, { login, signal: options.signal });
+  const { observed } = observation;
+  // When a node is removed, no digests are read, so the known ones must be kept.
+  if (!isGone) rememberDigests(parts.store, hostId, { observed, known });
+  const resources = isGone ? resourcesToRemove({ ...gone, observed }) : desiredGiven(parts.store, input, observed);
+  const steps = planHost(resources, observed);
+  const at = { place, home: gathered.facts.home, clusterId: desired.cluster.clusterId, nodeId: desired.member.nodeId };
+  const seen = { ...observation, place, gathered, steps, dataDir: dataDirOf(input) };
+  const findings = isGone ? [] : fitnessFindingsFor(parts.store, desired, seen);
+  // This console's program would be written under the name of the later release.
+  const tooOld = isGone ? null : consoleTooOld(desired.cluster, parts.resources.nodeBundleVersion);
+  const problem =
+    tooOld ??
+    findInstallObstacle({ ...at, dataDir: seen.dataDir, desired: resources, observed }) ??
+    firstRefusal(findings);
+  return {
+    place,
+    gathered,
+    observed,
+    resources,
+    steps,
+    findings,
+    obstacle: problem && { ...problem, host: desired.host.name },
+    gone: { ...gone, observed },
+    release: releaseIn(observed, place.node(at.nodeId)),
+    holds: {
+      config: observed.contents.has(place.node(at.nodeId).config),
+      data: observed.filled.has(seen.dataDir),
+      generationId: observed.dataOwner?.clusterId,
+      seed: resources.some(isSeed) && !steps.some(({ resource }) => isSeed(resource)),
+      met: parseKnownMemberSlots(observed.contents.get(`${seen.dataDir}/${KNOWN_DISKS_FILE}`)),
+    },
+  };
+}
+
+function releaseIn({ contents, links }: ObservedHost, { configDir, versionLinks }: NodePaths): string {
+  const launch = parseJsonAs(launchSchema, contents.get(`${configDir}/${nodeLayout.launch}`));
+  return posix.basename(launch ? posix.dirname(launch.release) : (links.get(versionLinks.release) ?? ''));
+}
+
+function isSeed(resource: HostResource): boolean {
+  return resource.kind === 'shipped' && resource.source === 'seed';
+}
+
+function firstRefusal(findings: readonly CheckFinding[]): FailureFacts | null {
+  for (const { refusal, found, nextStep, remedies } of findings)
+    if (refusal !== undefined)
+      return {
+        kind: refusal,
+        message: `${found}.`,
+        nextStep: `${nextStep} Then run this again.`,
+        remedies,
+      };
+  return null;
+}
+
+function othersOnHost(store: FleetStore, member: StoredMember): StoredMember[] {
+  return store.listMembersOnHost(member.hostId).filter((one) => one.nodeId !== member.nodeId);
+}
+
+/** Versions that other nodes on this host use or will use. */
+function versionsOfOthers(store: FleetStore, member: StoredMember): string[] {
+  return othersOnHost(store, member).flatMap((one) => {
+    const cluster = store.getCluster(one.clusterId);
+    return cluster ? [cluster.runtimeVersion, cluster.releaseVersion] : [];
+  });
+}
+
+/** Plans again for a different wanted state, without examining the host again. */
+export async function replanHost(
+  parts: ClusterContext,
+  desired: DesiredHost,
+  inspected: InspectedHost,
+): Promise<InspectedHost> {
+  const { place, observed, gathered } = inspected;
+  const shipped = await parts.uploader.describe(gathered.facts.architecture, desired.host.name);
+  const input = { ...inputOf(desired, gathered), place, shipped };
+  const resources = desiredGiven(parts.store, input, observed);
+  return { ...inspected, resources, steps: planHost(resources, observed) };
+}
+
+/** The wanted state, which keeps a configuration file that is as good as the one that would replace it. */
+function desiredGiven(store: FleetStore, input: DesiredStateInput, observed: ObservedHost): HostResource[] {
+  const node = input.place.node(input.member.nodeId);
+  const config = observed.contents.get(node.config);
+  const hasRun = observed.filled.size > 0 || observed.entries.has(firstStartPathOf(node, generationOf(input.cluster)));
+  const nodeIds = store.listMembers(input.cluster.clusterId).map(({ nodeId }) => nodeId);
+  return desiredHostResources({
+    ...input,
+    ...(config === undefined ? { isReinstalled: hasRun } : { onHost: { config, nodeIds } }),
+  });
+}
+
+function inputOf(desired: DesiredHost, { life: { lingering }, facts: { user } }: GatheredFacts) {
+  const { cluster, member, members } = desired;
+  const { dataFolder, joined } = member;
+  const founders = cluster.founders.length > 0 ? cluster.founders : members.map(loggedAddressOf);
+  const userUnit = lingering !== 'off';
+  const linger = userUnit && lingering !== 'on' ? { user, bySudo: lingering === 'bySudo' } : undefined;
+  return { ...desired, members: founders, dataFolder, joined, userUnit, linger, digest: sha256 };
+}
+
+export function hostPathsOf(cluster: Pick<StoredCluster, 'place'>, home: string): HostPaths {
+  return cluster.place === 'system' ? hostPaths('system') : hostPaths('home', home);
+}
+
+export function sha256(text: string): string {
+  return createHash('sha256').update(text).digest('hex');
+}
+
+/**
+ * Stores the digests of large files, so that 120 MB need not be read each time. The host reports whether it is still
+ * the same file.
+ */
+function rememberDigests(
+  store: FleetStore,
+  hostId: string,
+  { observed, known }: { observed: ObservedHost; known: readonly KnownDigest[] },
+): void {
+  const seen = [...observed.identities].map(([path, identity]) => {
+    return { path, identity, digest: observed.digests.get(path) ?? '' };
+  });
+  if (JSON.stringify(seen) !== JSON.stringify(known)) store.putDocument(DIGESTS, hostId, seen);
+}
+
+/** For a file whose digest the host has just computed, so that the next look does not read it again. */
+export function rememberDigest(store: FleetStore, hostId: string, file: KnownDigest): void {
+  const others = (store.getDocument(DIGESTS, hostId, digestsSchema) ?? []).filter(({ path }) => path !== file.path);
+  store.putDocument(DIGESTS, hostId, [...others, file]);
+}

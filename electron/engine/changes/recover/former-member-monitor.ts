@@ -1,0 +1,113 @@
+/**
+ * Makes nodes of earlier generations stand down as soon as their hosts answer, but only for a generation that has served.
+ * Until then they may be the only cluster there is. It also acts in a console that did not do the recovery: there, a
+ * sample of a later generation tells.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { Operation } from '../../../contract/model.ts';
+import { newestServedGeneration, describeRivalGeneration } from '../../monitoring/status/generations.ts';
+import { isUnprovenGeneration } from '../../monitoring/status/unfinished-order.ts';
+import { failureOf } from '../../state/failures/failure.ts';
+import { generationOf, type StoredCluster } from '../../state/store/records.ts';
+import type { RecordSyncer } from '../adoption/follower.ts';
+import { isOutdated, type OutdatedNode, fenceOutdatedNode } from '../generations/fence-outdated.ts';
+import type { ProvisioningParts } from '../install/cluster/rollout.ts';
+import { conflictOf, isConflict } from '../runner/conflicts.ts';
+
+const AGAIN_AFTER_MS = 10_000;
+const ignore = () => undefined;
+
+export class FormerMemberMonitor {
+  readonly #parts: ProvisioningParts;
+  readonly #follower: RecordSyncer;
+  readonly #closed = new AbortController();
+  readonly #stops: readonly (() => void)[];
+  /** Both are keyed by node id. */
+  readonly #inFlight = new Map<string, Promise<void>>();
+  readonly #notBeforeUnixMs = new Map<string, number>();
+
+  constructor(parts: ProvisioningParts, follower: RecordSyncer) {
+    this.#follower = follower;
+    this.#parts = parts;
+    this.#stops = [
+      parts.hosts.onChange((hostId) => this.#inspect(hostId)),
+      parts.agents.listen({ onSample: ({ hostId }) => this.#inspect(hostId), onNodeEvents: ignore, onState: ignore }),
+    ];
+  }
+
+  /** Begins nothing more. A command that has just seen a former member waits this long for it to stand down. */
+  async close(patienceMs: number): Promise<void> {
+    for (const stop of this.#stops) stop();
+    const late = setTimeout(() => this.#closed.abort(), patienceMs);
+    await Promise.all(this.#inFlight.values());
+    clearTimeout(late);
+  }
+
+  #inspect(hostId: string): void {
+    const { store, hosts, clock } = this.#parts;
+    if (!hosts.isReachable(hostId)) return;
+    for (const member of store.listMembersOnHost(hostId)) {
+      const { nodeId, clusterId } = member;
+      const cluster = store.getCluster(clusterId);
+      if (cluster === null || this.#inFlight.has(nodeId) || clock() < (this.#notBeforeUnixMs.get(nodeId) ?? 0))
+        continue;
+      const outdated = { cluster, member, generation: this.#servedOf(cluster) };
+      if (!this.#mustStandDown(outdated)) continue;
+      const work = this.#standDown(outdated).finally(() => {
+        this.#inFlight.delete(nodeId);
+        this.#notBeforeUnixMs.set(nodeId, clock() + AGAIN_AFTER_MS);
+      });
+      this.#inFlight.set(nodeId, work);
+    }
+  }
+
+  /** The console that began the generation may have been killed before it saw that. */
+  async #noteServed({ clusterId, generation }: StoredCluster): Promise<void> {
+    const { store, operations, seeds } = this.#parts;
+    // Samples have only the number, which another console may have used again after abandoning this generation.
+    await this.#follower.follow(clusterId);
+    const cluster = store.getCluster(clusterId);
+    if (cluster === null || !isDeepStrictEqual(cluster.generation, generation)) return;
+    if (this.#follower.otherConsoles(clusterId).behind || conflictOf(operations, { cluster })) return;
+    if (isUnprovenGeneration(cluster)) await seeds.planted(clusterId, { isEverywhere: false });
+  }
+
+  #servedOf(cluster: StoredCluster): number {
+    const { store, nodes, log } = this.#parts;
+    const samples = store
+      .listMembers(cluster.clusterId)
+      .flatMap(({ nodeId }) => nodes.observations.node(nodeId)?.sample ?? []);
+    const generation = newestServedGeneration(cluster, samples);
+    if (isUnprovenGeneration(cluster) && generation === generationOf(cluster))
+      this.#noteServed(cluster).catch((err: unknown) =>
+        log.warn({ err }, 'could not record that the generation has served clients'),
+      );
+    return generation;
+  }
+
+  #mustStandDown(outdated: OutdatedNode): boolean {
+    const { nodes, operations } = this.#parts;
+    const { cluster, member } = outdated;
+    if (!isOutdated(outdated, nodes.observations.node(member.nodeId)?.sample ?? null)) return false;
+    // An operation may be giving this node its new data, or removing it.
+    const conflictsWith = ({ nodeId }: Operation) => member.former === undefined || nodeId === member.nodeId;
+    return !operations.running().some((other) => isConflict({ cluster }, other) && conflictsWith(other));
+  }
+
+  async #standDown(outdated: OutdatedNode): Promise<void> {
+    const { store, log } = this.#parts;
+    const { clusterId, hostId, nodeId, name: subject, former } = outdated.member;
+    const { name } = outdated.cluster;
+    const about = { clusterId, hostId, nodeId, subject };
+    try {
+      const done = await fenceOutdatedNode(this.#parts, outdated, { signal: this.#closed.signal });
+      const text = `was permanently stopped: ${name} is in generation ${outdated.generation} without it. Its data is kept`;
+      if (done === 'stopped') store.appendEvent({ ...about, level: 'warn', text });
+      if (done === 'rival' && !former?.isRival)
+        store.appendEvent({ ...about, level: 'bad', text: describeRivalGeneration(name) });
+    } catch (error) {
+      // The status tells of it for as long as it lasts.
+      log.info({ node: subject, failure: failureOf(error).message }, 'a former member has not stopped yet');
+    }
+  }
+}

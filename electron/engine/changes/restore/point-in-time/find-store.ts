@@ -1,0 +1,217 @@
+/** Finds the store and the cluster that a request means, and lists what the store has of that cluster. */
+import { formatList, utcTime } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  type BackupMetadata,
+  locationOf,
+  readBackupName,
+} from '../../../../../cluster-node/shared/contract/services/backups.ts';
+import { withSharedFiles } from '../../../../../cluster-node/shared/contract/services/histories.ts';
+import { bestCopiesOf, type ListedSegment } from '../../../../../cluster-node/shared/formats/segment-listing.ts';
+import type { ReplayRequest } from '../../../../contract/restore.ts';
+import { FailureError } from '../../../state/failures/failure.ts';
+import type { StoredCluster } from '../../../state/store/records.ts';
+import type { BackupLocation } from '../../backup/places.ts';
+import {
+  backupNamesIn,
+  failureOfAllListings,
+  type BackupListing,
+  listEachLocation,
+  openBackupLocation,
+  backupLocationsOf,
+  errorReasonOf,
+  type ScheduledBackupParts,
+  unreadableBackupsIn,
+} from '../../backup/scheduled.ts';
+import { missingSettingAdvice } from '../../backup/store-advice.ts';
+import { generationAt, type ArchiveContents } from './pure/replay-plan.ts';
+
+/** Hosts need not share a folder, so a store may be in several places, and a file in each of them. */
+export type WithLocation<T> = T & { readonly place: BackupLocation };
+
+export interface StoredArchive extends ArchiveContents<WithLocation<BackupMetadata>, WithLocation<ListedSegment>> {
+  readonly clusterName: string;
+  readonly location: string;
+  /** Sentences on the places that could not be read. */
+  readonly unknown: readonly string[];
+  /** What each place that could be listed has, whether or not it can read the files. */
+  readonly seen: readonly Record<'backups' | 'segments', readonly string[]>[];
+}
+
+interface Store {
+  readonly location: string;
+  readonly places: readonly BackupLocation[];
+  /** The known cluster whose settings name it. */
+  readonly owner?: StoredCluster;
+}
+
+/** Throws FailureError `noStore`, `whichCluster`, `notFound`, `folderNotRead`, and those of `openBackupLocation`. */
+export async function findStoredArchive(parts: ScheduledBackupParts, given: ReplayRequest): Promise<StoredArchive> {
+  const request = withoutBackupName(given);
+  const store = await storeOf(parts, request);
+  const listings = await listEachLocation(store.places, null);
+  const failed = failureOfAllListings(listings);
+  if (failed !== undefined)
+    throw unreadableLocationError(
+      failed.place,
+      failed.reason ?? '',
+      missingSettingAdvice(failed.lack, store.owner?.name),
+    );
+  const notes = listings.flatMap(({ place, notes: found }) => found.map((note) => ({ ...note, place })));
+  const candidates = await Promise.all(
+    clustersMeant(parts, { request, store, notes }).map((backups) => storedOf(store, backups, listings)),
+  );
+  // A cluster that was restored after the loss of its hosts often has the name and the store of the lost one.
+  const fitting = candidates.filter((one) => candidates.length === 1 || generationAt(request.target, one).length > 0);
+  if (fitting[0] !== undefined && fitting.length === 1) return fitting[0];
+  throw whichCluster(
+    store,
+    candidates.map(({ backups }) => backups),
+  );
+}
+
+/** The known cluster whose own destination the request means. Throws like `findStoredArchive`. */
+export async function destinationOwnerOf(
+  parts: ScheduledBackupParts,
+  request: ReplayRequest,
+): Promise<StoredCluster | undefined> {
+  const { owner } = await storeOf(parts, request);
+  return [undefined, owner?.name, owner?.clusterId].includes(request.cluster) ? owner : undefined;
+}
+
+/** The name or location of a backup stands for its cluster and its place. */
+function withoutBackupName(request: ReplayRequest): ReplayRequest {
+  const [, from, name = ''] = /^(?:(.+)[\\/])?([^\\/]+)$/.exec(request.from ?? '') ?? [];
+  const backup = readBackupName(name);
+  return backup === null ? request : { ...request, from, cluster: request.cluster ?? backup.clusterId };
+}
+
+async function storeOf(parts: ScheduledBackupParts, { from, login, cluster, into }: ReplayRequest): Promise<Store> {
+  const known = parts.store.listClusters();
+  const locationIn = ({ duties }: StoredCluster) => duties?.backups?.store && locationOf(duties.backups.store);
+  const named = [cluster, into].flatMap((one) =>
+    known.filter(({ name, clusterId }) => [name, clusterId].includes(one ?? '')),
+  );
+  const ofOwner = async (owner: StoredCluster, location: string) => {
+    const places = (await backupLocationsOf(parts, owner)).filter(({ kind }) => kind !== 'host');
+    return { location, places, owner };
+  };
+  if (from !== undefined) {
+    const location = from.replace(/(?<=.)\/+$/, '');
+    const hasLogin = (one: StoredCluster) => one.duties?.backups?.store?.kind === 's3' && locationIn(one) === location;
+    const owner = login === undefined ? [...named, ...known].find(hasLogin) : undefined;
+    return owner ? ofOwner(owner, location) : { location, places: [openBackupLocation(parts, from, login)] };
+  }
+  const [owner, other] = named[0] || cluster !== undefined ? named.slice(0, 1) : known.filter(locationIn);
+  const location = owner && locationIn(owner);
+  if (other !== undefined)
+    throw new FailureError({
+      kind: 'whichCluster',
+      message: `Several clusters have a backup destination: ${formatList(known.filter(locationIn).map(({ name }) => name))}.`,
+      nextStep: 'Specify the source cluster.',
+    });
+  if (owner !== undefined && location !== undefined)
+    return login === undefined
+      ? ofOwner(owner, location)
+      : { location, places: [openBackupLocation(parts, location, login)] };
+  throw new FailureError({
+    kind: 'noStore',
+    message: owner
+      ? `${owner.name} has no backup destination, so its log is not archived. Nothing was changed.`
+      : `This console does not know a backup destination for ${cluster ?? 'any cluster'}. Nothing was changed.`,
+    nextStep:
+      'Specify the backup destination: https://HOST[:PORT]/BUCKET[/PREFIX], HOST:/DIRECTORY, or a directory on this computer. If there is no destination, restore a backup.',
+  });
+}
+
+type Backups = [WithLocation<BackupMetadata>, ...WithLocation<BackupMetadata>[]];
+
+/** The backups of each cluster that may be meant. Several have one name. */
+function clustersMeant(
+  parts: ScheduledBackupParts,
+  { request, store, notes }: { request: ReplayRequest; store: Store; notes: readonly WithLocation<BackupMetadata>[] },
+): Backups[] {
+  const all = [...Map.groupBy(notes, ({ clusterId }) => clusterId).values()] as Backups[];
+  const called = (wanted: string | undefined) => {
+    const known = parts.store.listClusters().find(({ name }) => name === wanted);
+    const byId = all.filter(([{ clusterId }]) => clusterId === (known?.clusterId ?? wanted));
+    // Nobody has pointed to this store, so a namesake in it is not what they mean.
+    const mayBeNamesake = byId.length === 0 && (known === undefined || request.from !== undefined);
+    return mayBeNamesake ? all.filter(([{ clusterName }]) => clusterName === wanted) : byId;
+  };
+  const wanted = request.cluster ?? (request.from === undefined ? store.owner?.name : undefined);
+  const found = called(wanted ?? request.into);
+  if (found.length > 0) return found;
+  if (wanted === undefined && new Set(notes.map(({ clusterName }) => clusterName)).size === 1) return all;
+  if (wanted === undefined && all.length > 0) throw whichCluster(store, all);
+  throw new FailureError({
+    kind: 'notFound',
+    message: `${store.location} has no backup${wanted === undefined ? '' : ` of ${wanted}`}.${all.length === 0 ? ' A backup is recognized only if its metadata file, NAME.json, is next to it.' : ` It has backups of ${describeClusters(all)}.`} Nothing was changed.`,
+    nextStep:
+      'Check the destination and the cluster name. Point-in-time restore is possible from the first backup onwards.',
+  });
+}
+
+/** Adds the cluster's segments, each with the hosts that can read it. One host that can list them is enough. */
+async function storedOf(
+  { location }: Store,
+  backups: Backups,
+  ofBackups: readonly BackupListing[],
+): Promise<StoredArchive> {
+  const [{ clusterId, clusterName }] = backups;
+  const listings = await Promise.all(
+    ofBackups.map(async (one): Promise<BackupListing> => {
+      try {
+        return one.reason === null ? { ...one, pieces: await one.place.listSegments(clusterId) } : one;
+      } catch (error) {
+        return { ...one, reason: errorReasonOf(error) };
+      }
+    }),
+  );
+  const failed = failureOfAllListings(listings);
+  if (failed !== undefined) throw unreadableLocationError(failed.place, failed.reason ?? '');
+  const isNewest = (name: string) => {
+    const named = readBackupName(name);
+    return named?.clusterId === clusterId && backups.every((one) => one.createdAtUnixMs < named.createdAtUnixMs);
+  };
+  const unknown = [
+    ...listings.flatMap(({ place, reason }) =>
+      reason === null ? [] : `${place.location} could not be read, and may have more data: ${reason}.`,
+    ),
+    ...unreadableBackupsIn(listings)
+      .filter(({ unread }) => isNewest(unread))
+      .map(({ place, unread, reason }) => `The newer backup ${place.location}/${unread} could not be read: ${reason}.`),
+  ];
+  const copies = listings.flatMap(({ place, pieces = [] }) => pieces.map((segment) => ({ ...segment, place })));
+  const seen = listings.flatMap((one) =>
+    one.pieces ? { backups: backupNamesIn(one), segments: one.pieces.map(({ name }) => name) } : [],
+  );
+  return { clusterName, location, ...withSharedFiles({ backups, pieces: bestCopiesOf(copies) }), unknown, seen };
+}
+
+export function unreadableLocationError(
+  { location }: BackupLocation,
+  reason: string,
+  advice?: ReturnType<typeof missingSettingAdvice>,
+) {
+  return new FailureError({
+    kind: 'folderNotRead',
+    message: `${location} cannot be read: ${reason}. Nothing was changed.`,
+    nextStep: 'Check the destination and the credentials, then try again.',
+    ...advice,
+  });
+}
+
+function describeClusters(clusters: readonly (readonly BackupMetadata[])[]): string {
+  const newest = clusters.flatMap((notes) => notes.toSorted((a, b) => b.createdAtUnixMs - a.createdAtUnixMs)[0] ?? []);
+  return formatList(
+    newest.map((one) => `${one.clusterName} (${one.clusterId}, last backup ${utcTime(one.createdAtUnixMs)})`),
+  );
+}
+
+function whichCluster({ location }: Store, clusters: readonly (readonly BackupMetadata[])[]): FailureError {
+  return new FailureError({
+    kind: 'whichCluster',
+    message: `${location} has the backups of several clusters: ${describeClusters(clusters)}. Nothing was changed.`,
+    nextStep: 'Specify the source cluster. If the clusters have the same name, specify the ID.',
+  });
+}

@@ -1,0 +1,123 @@
+/** Restores the latest recovery point on this computer, judges the result, and deletes it. It reads only the destination. */
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
+import { backupProblemIn } from '../../../../../cluster-node/shared/contract/services/backups.ts';
+import {
+  MOUNT_SHARE_ADVICE,
+  describeLocalDiskRisk,
+} from '../../../../../cluster-node/shared/contract/services/verification.ts';
+import type { RestoreRehearsal } from '../../../../contract/rehearsal.ts';
+import type { RehearsalRequest } from '../../../../contract/restore.ts';
+import { backupsViewOf } from '../../../monitoring/status/backups-view.ts';
+import { failureOf } from '../../../state/failures/failure.ts';
+import type { StoredCluster } from '../../../state/store/records.ts';
+import { matchingSecretKeys, secretKeysIn } from '../../backup/age.ts';
+import type { ScheduledBackupParts } from '../../backup/scheduled.ts';
+import type { FetchContext } from './fetch.ts';
+import { findStoredArchive, destinationOwnerOf } from './find-store.ts';
+import { recordRehearsalFailure, recordRehearsal } from './last-rehearsals.ts';
+import { type ClusterFacts, rehearsalVerdictOf } from './pure/verdict.ts';
+import { type ReplayResult, replayToTarget } from './replay-to-target.ts';
+import { withRehearsalAdvice } from './refusals.ts';
+
+const target = { kind: 'latest' } as const;
+
+/** Throws like `findStoredArchive` and `replayToTarget` if the latest recovery point cannot be restored at all. */
+export async function rehearseRestore(
+  parts: ScheduledBackupParts,
+  request: RehearsalRequest,
+  work: FetchContext,
+): Promise<RestoreRehearsal> {
+  const owner = await destinationOwnerOf(parts, { ...request, target });
+  try {
+    const rehearsal = await restoreAndJudge(parts, { request, owner }, work);
+    if (owner) recordRehearsal(parts, owner, rehearsal);
+    return rehearsal;
+  } catch (error) {
+    const failure = failureOf(error);
+    const wasNotTried = work.signal.aborted || (failure.kind === 'identityNeeded' && work.identity === '');
+    if (owner && !wasNotTried) recordRehearsalFailure(parts, owner, failure);
+    throw withRehearsalAdvice(error);
+  } finally {
+    await rm(work.folder, { recursive: true, force: true });
+  }
+}
+
+async function restoreAndJudge(
+  parts: ScheduledBackupParts,
+  { request, owner }: { request: RehearsalRequest; owner: StoredCluster | undefined },
+  work: FetchContext,
+): Promise<RestoreRehearsal> {
+  const startedAtUnixMs = parts.clock();
+  // Taken before the listing, so that the destination must have all that the nodes report as archived.
+  const facts = new Map(parts.store.listClusters().map((one) => [one.clusterId, clusterFactsOf(parts, one)]));
+  const stored = await findStoredArchive(parts, { ...request, cluster: owner?.clusterId ?? request.cluster, target });
+  const order = { resources: parts.resources, target, to: join(work.folder, 'result') };
+  const restore = (identity: string) => replayToTarget(stored, order, { ...work, identity });
+  const { description, keys, route, generationId, hasOtherKey } = owner
+    ? await withCurrentKeys(owner, work.identity, restore)
+    : { ...(await restore(work.identity)), hasOtherKey: false };
+  const { clusterId, clusterName, revision, replayed } = description;
+  const { location: destination, seen } = stored;
+  const verdict = rehearsalVerdictOf({
+    destination,
+    seen,
+    hasOtherKey,
+    point: { ...route.end, generationId },
+    nowUnixMs: startedAtUnixMs,
+    doubts: replayed?.doubts ?? [],
+    isDirectory: route.backup.place.kind === 'folder',
+    cluster: facts.get(clusterId) ?? null,
+  });
+  const restored = { revision, keys, backup: route.backup.name, segments: route.pieces.length };
+  const times = {
+    recoveryPointUnixMs: route.end.atUnixMs,
+    startedAtUnixMs,
+    durationMs: parts.clock() - startedAtUnixMs,
+  };
+  const isOnOwnDisk = owner && backupsViewOf(parts.nodes.status(owner.clusterId)).ownDiskOfHost !== undefined;
+  const warning = isOnOwnDisk && { warning: `${describeLocalDiskRisk(destination)} ${MOUNT_SHARE_ADVICE}` };
+  return { clusterId, clusterName, destination, ...restored, ...times, ...verdict, ...warning };
+}
+
+/** Tries the cluster's current keys alone first, because a success with a retired key proves nothing about them. */
+async function withCurrentKeys(
+  { duties }: StoredCluster,
+  identity: string,
+  restore: (identity: string) => Promise<ReplayResult>,
+): Promise<ReplayResult & { hasOtherKey: boolean }> {
+  const recipients = duties?.backups?.recipients ?? [];
+  const current = await matchingSecretKeys(recipients, identity);
+  try {
+    const reached = await restore(current.join('\n'));
+    return { ...reached, hasOtherKey: recipients.length > 0 && !reached.route.backup.isEncrypted };
+  } catch (error) {
+    const mayNeedOtherKey = ['identityNeeded', 'badPiece'].includes(failureOf(error).kind);
+    if (!mayNeedOtherKey || secretKeysIn(identity).length === current.length) throw error;
+    return { ...(await restore(identity)), hasOtherKey: true };
+  }
+}
+
+export function clusterFactsOf({ nodes }: ScheduledBackupParts, cluster: StoredCluster): ClusterFacts {
+  const { members, leader } = nodes.status(cluster.clusterId);
+  const reports = members.flatMap(({ sample }) => sample?.backups ?? []);
+  const { backupEveryMs = 0, recordChanges } = (cluster.lastApplied ?? cluster).settings ?? {};
+  return {
+    generationId: generationIdOf(cluster),
+    revision: members.find(({ memberSlot }) => memberSlot === leader?.memberSlot)?.sample?.revision ?? null,
+    archived: reports.map(({ handling, log, sent, verification }) => ({
+      isForked: verification?.problem?.kind === 'forked',
+      destination: handling?.location ?? null,
+      revision: Math.max(log?.restorable?.revision ?? 0, sent?.revision ?? 0),
+    })),
+    intervalMs: recordChanges ? 0 : backupEveryMs,
+    // A directory on a host's own disk does not delay the archive.
+    hasTrouble:
+      backupProblemIn(
+        reports.map((one) =>
+          one.verification?.problem?.kind === 'ownDisk' ? { ...one, verification: undefined } : one,
+        ),
+      ) !== null,
+  };
+}

@@ -1,0 +1,183 @@
+/**
+ * Opens and closes incidents. It looks at the fleet once a second. For a time in which it could not see a cluster, it
+ * replays the nodes' recordings.
+ */
+import { ClusterTrend } from '../../../../cluster-node/shared/judgement/cluster-trend.ts';
+import type { FleetSnapshot } from '../../../contract/fleet.ts';
+import type { UnsearchedPeriod } from '../../../contract/incidents.ts';
+import type { ClusterView } from '../../../contract/model.ts';
+import type { HostHealthMonitor } from '../../monitoring/health/host-health.ts';
+import type { ObservedCluster, IncidentTrends } from '../../monitoring/status/observed-cluster.ts';
+import type { IncidentParts } from './period-activity.ts';
+import type { SymptomLog } from './pure/symptom-log.ts';
+import { judgedClusters, currentProblems } from './pure/troubles.ts';
+import { searchOverlapMs, RECORDER_LAG_MS, FlightRecordSearch } from './record-search.ts';
+import { isFinalGap, SearchProgress } from './search-progress.ts';
+
+export interface IncidentMonitorParts extends IncidentParts {
+  readonly fleet: {
+    snapshot(): FleetSnapshot;
+    observed(clusterId: string): ObservedCluster;
+    noteTrends(clusterId: string, trends: IncidentTrends): void;
+  };
+  readonly health: Pick<HostHealthMonitor, 'list'>;
+}
+
+/** A period in which the engine has observed a cluster without interruption. */
+interface Sight {
+  readonly sinceUnixMs: number;
+  upToUnixMs: number;
+  /** True once the time before this period has been handed to the search. */
+  isCaughtUp: boolean;
+  /** When to replay the recordings or, once caught up, when to store the progress. */
+  dueAtUnixMs: number;
+}
+
+const BREAK_MS = 5000;
+/** Most CLI commands exit before this delay, so they never read recordings. */
+const DUE_AFTER_MS = 10_000;
+const RETRY_AFTER_MS = 120_000;
+
+export class IncidentMonitor {
+  readonly #parts: IncidentMonitorParts;
+  readonly #trends = new Map<string, ClusterTrend>();
+  readonly #sights = new Map<string, Sight>();
+  readonly #timer = setInterval(() => this.#poll(), 1000).unref();
+  /** The latest search, by cluster id. The searches of a cluster run one at a time. */
+  readonly #searches = new Map<string, { readonly done: Promise<void>; readonly atUnixMs: number }>();
+  readonly #stopping = new AbortController();
+
+  constructor(parts: IncidentMonitorParts) {
+    this.#parts = parts;
+  }
+
+  stop(): void {
+    this.#stopping.abort();
+    clearInterval(this.#timer);
+  }
+
+  /** Resolves when the recordings of all unobserved periods have been searched, as far as the hosts answer. `only`: the id of one cluster. */
+  async catchUp(only?: string): Promise<void> {
+    const behind = this.#parts.fleet
+      .snapshot()
+      .clusters.filter(({ clusterId }) => clusterId === (only ?? clusterId))
+      .filter((cluster) => !this.#sights.get(cluster.clusterId)?.isCaughtUp || this.#hasGaps(cluster));
+    await Promise.all(
+      behind.filter(({ lifecycle }) => lifecycle !== 'destroying').map((cluster) => this.#replay(cluster)),
+    );
+    // The watch may have started a search of the last seconds meanwhile.
+    for (const { clusterId } of behind) await this.#searches.get(clusterId)?.done;
+    if (behind.length > 0 && !this.#stopping.signal.aborted) this.#poll();
+  }
+
+  unsearched(): UnsearchedPeriod[] {
+    return this.#parts.store.listClusters().flatMap(({ clusterId }) =>
+      this.#progress({ clusterId })
+        .read()
+        .gaps.map(({ fromUnixMs, toUnixMs, reason, text }) => ({ clusterId, fromUnixMs, toUnixMs, reason, text })),
+    );
+  }
+
+  #poll(): void {
+    const { fleet, health, incidents, log } = this.#parts;
+    try {
+      const { thresholds } = incidents;
+      const snapshot = fleet.snapshot();
+      const problems = currentProblems(snapshot, health.list(), {
+        observedOf: ({ clusterId }) => fleet.observed(clusterId),
+        trendOf: (cluster) => this.#trendOf(cluster),
+        thresholds,
+      });
+      incidents.change((kept) => {
+        kept.take(problems, thresholds.lastsSeconds * 1000);
+        for (const cluster of snapshot.clusters) fleet.noteTrends(cluster.clusterId, this.#openTrends(cluster, kept));
+      });
+      for (const cluster of judgedClusters(snapshot))
+        if (cluster.quorum.tolerates !== null && cluster.lifecycle !== 'provisioning')
+          this.#saw(cluster, snapshot.atUnixMs);
+    } catch (error) {
+      log.error({ err: error }, 'could not update incidents');
+    }
+  }
+
+  /** So the status is not green above an open incident. */
+  #openTrends(cluster: ClusterView, { symptoms, recurring }: SymptomLog): IncidentTrends {
+    const isOwn = ({ clusterId }: { clusterId: string | null }) => clusterId === cluster.clusterId;
+    const isSlow = symptoms.some((one) => isOwn(one) && one.kind === 'slowCommits' && one.endedAtUnixMs === null);
+    return {
+      slowCommits: isSlow ? this.#trendOf(cluster).lastSlowCommits : null,
+      recurring: recurring.filter(isOwn).map(({ title }) => title),
+    };
+  }
+
+  #trendOf(cluster: ClusterView): ClusterTrend {
+    const trend = this.#trends.get(cluster.clusterId) ?? new ClusterTrend(this.#progress(cluster).read().usualMs);
+    this.#trends.set(cluster.clusterId, trend);
+    return trend;
+  }
+
+  #progress({ clusterId }: Pick<ClusterView, 'clusterId'>): SearchProgress {
+    return new SearchProgress(this.#parts.store, clusterId);
+  }
+
+  #hasGaps(cluster: ClusterView): boolean {
+    return !this.#progress(cluster).read().gaps.every(isFinalGap);
+  }
+
+  #saw(cluster: ClusterView, nowUnixMs: number): void {
+    const { clusterId } = cluster;
+    const sight = this.#sights.get(clusterId);
+    if (sight === undefined || Math.abs(nowUnixMs - sight.upToUnixMs) > BREAK_MS) {
+      const dueAtUnixMs = nowUnixMs + DUE_AFTER_MS;
+      this.#sights.set(clusterId, { sinceUnixMs: nowUnixMs, upToUnixMs: nowUnixMs, isCaughtUp: false, dueAtUnixMs });
+      return;
+    }
+    sight.upToUnixMs = nowUnixMs;
+    if (nowUnixMs < sight.dueAtUnixMs) return;
+    sight.dueAtUnixMs = nowUnixMs + DUE_AFTER_MS;
+    if (sight.isCaughtUp)
+      this.#progress(cluster).update({ upToUnixMs: nowUnixMs, usualMs: this.#trendOf(cluster).usualMs });
+    const isRetryDue = nowUnixMs - (this.#searches.get(clusterId)?.atUnixMs ?? 0) > RETRY_AFTER_MS;
+    if (!sight.isCaughtUp || (isRetryDue && this.#hasGaps(cluster))) void this.#replay(cluster);
+  }
+
+  async #replay(cluster: ClusterView): Promise<void> {
+    const { clock, log } = this.#parts;
+    const { clusterId } = cluster;
+    const { signal } = this.#stopping;
+    const sight = this.#sights.get(clusterId);
+    const isUpToNow = !sight?.isCaughtUp;
+    const earlier = this.#searches.get(clusterId)?.done;
+    const search = async () => {
+      if (isUpToNow) this.#noteUnobserved(cluster, sight);
+      await earlier;
+      signal.throwIfAborted();
+      const observedSinceUnixMs = sight?.sinceUnixMs ?? Infinity;
+      const trend = await new FlightRecordSearch(this.#parts, { cluster, observedSinceUnixMs, signal }).run();
+      if (!isUpToNow || trend === null || trend.usualMs === null) return;
+      this.#trends.set(clusterId, trend);
+      this.#progress(cluster).update({ usualMs: trend.usualMs });
+    };
+    const done = search().catch((error: unknown) => {
+      if (!signal.aborted) log.warn({ err: error, clusterId }, 'could not search flight records for incidents');
+    });
+    this.#searches.set(clusterId, { done, atUnixMs: clock() });
+    await done;
+  }
+
+  /** Stores the time since the cluster was last observed as a gap to be searched. */
+  #noteUnobserved(cluster: ClusterView, sight: Sight | undefined): void {
+    const { clock, incidents } = this.#parts;
+    const progress = this.#progress(cluster);
+    const { upToUnixMs, gaps } = progress.read();
+    const period = { fromUnixMs: Math.max(upToUnixMs, cluster.createdAtUnixMs), toUnixMs: clock() - RECORDER_LAG_MS };
+    const gap = {
+      ...period,
+      reason: 'pending',
+      text: 'The search has not finished yet.',
+      notedAtUnixMs: clock(),
+    } as const;
+    if (period.fromUnixMs < period.toUnixMs) progress.update({ upToUnixMs: period.toUnixMs, gaps: [...gaps, gap] });
+    if (sight) sight.isCaughtUp = period.toUnixMs - sight.sinceUnixMs >= searchOverlapMs(incidents.thresholds);
+  }
+}

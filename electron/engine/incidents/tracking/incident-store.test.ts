@@ -1,0 +1,38 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import * as z from 'zod';
+import { FleetStore } from '../../state/store/store.ts';
+import { IncidentStore } from './incident-store.ts';
+
+test('a growth incident is stored with a kind that 0.4.0 can read, and is read back unchanged', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'incidents-'));
+  const store = new FleetStore({ path: join(folder, 'fleet.db'), clock: () => 0 });
+  onTestFinished(() => {
+    store.close();
+    rmSync(folder, { recursive: true });
+  });
+  const incidents = new IncidentStore(store);
+  incidents.change((log) =>
+    log.put({
+      incidentId: 1,
+      key: 'growth/c-00000001',
+      kind: 'growth',
+      level: 'warn',
+      clusterId: 'c-00000001',
+      hostId: null,
+      title: 'The quota is filling',
+      text: '',
+      beganAtUnixMs: 1,
+      seenAtUnixMs: 2,
+      endedAtUnixMs: null,
+      isEndKnown: false,
+      foundIn: 'live',
+      isRead: false,
+      told: 'nothing',
+    }),
+  );
+  expect(store.listDocuments('incident', z.object({ kind: z.string() }), 9)).toEqual([{ kind: 'alarm' }]);
+  expect(new IncidentStore(store).list()).toEqual(incidents.list());
+});
