@@ -1,0 +1,41 @@
+/** Keeps the words that CONTRIBUTING.md retires out of exported names and file names. */
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+
+const root = join(import.meta.dirname, '../../..');
+const files = globSync('{app,electron,cluster-node}/**/*.{ts,tsx,js}', { cwd: root }).filter(
+  (file) => !/test\.tsx?$|under-test|contract\/etcd\//.test(file),
+);
+
+const EXPORT = /^export (?:async |abstract )?(function\*?|class|const|let|interface|type) (\w+)/gm;
+const RETIRED_WORD = /\b(?:way|look(?! up)|wish|turn|piece|moment|birth|told|shipper)(?:s|es|ed)?\b/;
+const RETIRED_FORM = /\b(?:MOST|LONGEST|LARGEST)_|_AT_MOST$|^class (?!Etcd)\w+Watch$/;
+/** An error's class name appears in logs, so it keeps its released spelling. */
+const RELEASED = ['class PieceError'];
+
+function isRetired(name: string): boolean {
+  const words = name.replace(/_|(?<=[a-z\d])(?=[A-Z])/g, ' ').toLowerCase();
+  return RETIRED_WORD.test(words) || RETIRED_FORM.test(name);
+}
+
+it('no file name has a retired word', () => {
+  expect(files.length).toBeGreaterThan(500);
+  expect(files.filter(isRetired)).toEqual([]);
+});
+
+it('no exported name has a retired word', () => {
+  const exported = files.flatMap((file) =>
+    [...readFileSync(join(root, file), 'utf8').matchAll(EXPORT)].map(([, kind, name]) => `${kind} ${name}`),
+  );
+  expect(exported.filter(isRetired)).toEqual(RELEASED);
+});
+
+it.each(['function waysBack', 'const STOP_TURN_MS', 'const MOST_ROWS', 'class DiskWatch', 'server/birth/seed.ts'])(
+  'notices %s',
+  (name) => expect(isRetired(name)).toBe(true),
+);
+
+it.each(['type GatewayCall', 'function lookUpOwnership', 'class WatchRegistry'])('allows %s', (name) =>
+  expect(isRetired(name)).toBe(false),
+);
