@@ -9,7 +9,7 @@ import { decodeFrame, encodeFrame, type HelloFrame } from './codec.ts';
 import { checkNodeIdentity, type PeerTls } from './identity.ts';
 import { negotiatedRelease, releaseAlpnOptions } from './release.ts';
 import { helloMismatch } from './outbound-link.ts';
-import { decodeSnapshotFrame, encodeSnapshotFrame, type SnapshotOffer } from './snapshot-frames.ts';
+import { decodeSnapshotFrame, encodeSnapshotFrame, type SnapshotOffer, type StartPosition } from './snapshot-frames.ts';
 
 /** After this long without data the attempt ends; the received part is kept for the next one. */
 const SILENCE_MS = 10_000;
@@ -43,13 +43,13 @@ interface ConnectionOptions {
   readonly signal: AbortSignal;
 }
 
-/** Whether the peer advises a node that starts with this decided slot to fetch a snapshot. False after any failure. */
-export async function peerAdvisesSnapshot(decidedUpTo: Slot, options: ConnectionOptions): Promise<boolean> {
+/** Whether the peer advises a node that starts at this position to fetch a snapshot. False after any failure. */
+export async function peerAdvisesSnapshot(position: StartPosition, options: ConnectionOptions): Promise<boolean> {
   const { socket, bodies, close } = connect(options);
   try {
     greet(await bodies.next(), options);
     if (!supportsFeature(negotiatedRelease(socket), 'requestedSnapshots')) return false;
-    socket.write(encodeSnapshotFrame({ kind: 'position', decidedUpTo }));
+    socket.write(encodeSnapshotFrame({ kind: 'position', ...position }));
     const answer = decodeSnapshotFrame(await bodies.next());
     return answer.kind === 'advice' && answer.shouldFetch;
   } catch {

@@ -44,10 +44,16 @@ export interface SnapshotNone {
   readonly reason: string;
 }
 
-/** Instead of a request, from a node that is starting. Only for peers of the release `requestedSnapshots` or later. */
-interface SnapshotPosition {
-  readonly kind: 'position';
+/** Where the log of a starting node ends. */
+export interface StartPosition {
   readonly decidedUpTo: Slot;
+  /** Number of the last record that it found on its disk. */
+  readonly foundUpTo: number;
+}
+
+/** Instead of a request, from a node that is starting. Only for peers of the release `requestedSnapshots` or later. */
+interface SnapshotPosition extends StartPosition {
+  readonly kind: 'position';
 }
 
 /** Answers a position, and ends the connection. */
@@ -92,7 +98,7 @@ export function encodeSnapshotFrame(frame: SnapshotFrame): Buffer {
       writer.integer(frame.offset).bytes(frame.bytes);
       break;
     case 'position':
-      writer.integer(frame.decidedUpTo);
+      writer.integer(frame.decidedUpTo).integer(frame.foundUpTo);
       break;
     case 'advice':
       writer.u8(Number(frame.shouldFetch));
@@ -133,7 +139,7 @@ function readFrame(reader: ByteReader, kind: SnapshotFrame['kind'] | undefined):
     case 'none':
       return { kind, reason: reader.text(MAX_REASON_BYTES) };
     case 'position':
-      return { kind, decidedUpTo: reader.integer() };
+      return { kind, decidedUpTo: reader.integer(), foundUpTo: reader.integer() };
     case 'advice':
       return { kind, shouldFetch: reader.u8() === 1 };
     case undefined:

@@ -7,7 +7,13 @@ import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import { FrameSplitter } from './frame-splitter.ts';
-import { decodeSnapshotFrame, encodeChunkHead, encodeSnapshotFrame, type SnapshotFrame } from './snapshot-frames.ts';
+import {
+  decodeSnapshotFrame,
+  encodeChunkHead,
+  encodeSnapshotFrame,
+  type SnapshotFrame,
+  type StartPosition,
+} from './snapshot-frames.ts';
 
 const CHUNK_BYTES = 128 * 1024;
 /** Each read waits for a turn of a busy event loop, so it serves several chunks. */
@@ -31,8 +37,8 @@ export interface SnapshotFile {
 export interface SnapshotSource {
   /** Opens the newest snapshot up to this slot (null: no limit); resolves with null if there is none. */
   readonly open: (maxSlot: Slot | null) => Promise<SnapshotFile | null>;
-  /** Whether a node that starts with this decided slot should fetch a snapshot instead of rebuilding its state. */
-  readonly shouldFetch: (decidedUpTo: Slot) => boolean;
+  /** Whether a node that starts at this position should fetch a snapshot instead of rebuilding its state. */
+  readonly shouldFetch: (position: StartPosition) => boolean;
 }
 
 /**
@@ -50,7 +56,7 @@ export async function serveSnapshot(
     const asked = frames(socket);
     const first = await next(asked, 'request', 'position');
     if (first.kind === 'position') {
-      socket.end(encodeSnapshotFrame({ kind: 'advice', shouldFetch: source.shouldFetch(first.decidedUpTo) }));
+      socket.end(encodeSnapshotFrame({ kind: 'advice', shouldFetch: source.shouldFetch(first) }));
       return;
     }
     const { minSlot, maxSlot } = first;

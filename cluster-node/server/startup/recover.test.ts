@@ -126,7 +126,7 @@ test.for([
   await logNotes.close();
   while (machine.appliedUpTo < 80_000) machine.apply(machine.appliedUpTo + 1, new Uint8Array(0));
   onTestFinished(() => void vi.restoreAllMocks());
-  vi.spyOn(SnapshotManager.prototype, 'askForAdvice').mockImplementation((_slot, _signal, onAdvised) =>
+  vi.spyOn(SnapshotManager.prototype, 'askForAdvice').mockImplementation((_position, _signal, onAdvised) =>
     onAdvised(self),
   );
   vi.spyOn(SnapshotManager.prototype, 'fetchAsAdvised').mockResolvedValue(

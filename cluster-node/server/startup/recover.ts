@@ -63,7 +63,7 @@ export async function recoverNode(parts: RecoveryParts): Promise<RecoveredNode> 
   const { signal } = settled;
   const adviser = Promise.withResolvers<MemberAddress>();
   if (await maySkipRebuild(parts))
-    snapshots.askForAdvice(decidedUpTo, signal, (peer) => {
+    snapshots.askForAdvice({ decidedUpTo, foundUpTo: storage.foundUpTo }, signal, (peer) => {
       adviser.resolve(peer);
       settled.abort();
     });

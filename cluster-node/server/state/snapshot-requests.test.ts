@@ -3,10 +3,13 @@ import type { KeyValueMachine } from '../../kv/machine.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
 import { OWN_RELEASE } from '../../shared/contract/cluster/peer-release.ts';
 import type { SnapshotInfo } from '../../storage/snapshot-file.ts';
+import { KnownDisks } from '../members/known-disks.ts';
 import { SnapshotRequests } from './snapshot-requests.ts';
 
 const SLOT = 300_000;
 const WRITE_MS = 500;
+/** The number of records that the lagging member last reported. */
+const RECORDS = 1000;
 const usual = {
   role: 'leader' as CoreStatus['role'],
   isConfirmed: true,
@@ -46,6 +49,7 @@ function leader(changes: Partial<typeof usual> = {}) {
     },
     storage: { firstSlot: 1, bytesBetween: (from, to) => (to > SLOT - 10 ? 0 : 400 * (to - from)) },
     membership: { voters: [1, 2, 3], nameOf: String },
+    disks: new KnownDisks('', new Map([[3, { incarnation: 'aaaa', syncedUpTo: RECORDS }]]), () => undefined),
     links: {
       releaseOf: () => release,
       isConnected: () => true,
@@ -110,5 +114,11 @@ test.for<[string, number, Partial<typeof usual>, boolean]>([
   ['it asks a follower', 65_537, { role: 'follower' }, false],
   ['it asks an unconfirmed leader', 65_537, { isConfirmed: false }, false],
 ])('whether a starting member skips its own state if %s', ([, missed, changes, isSkipped]) => {
-  expect(leader({ sharedSlot: SLOT, ...changes }).requests.shouldFetch(3, SLOT - missed)).toBe(isSkipped);
+  const position = { decidedUpTo: SLOT - missed, foundUpTo: RECORDS };
+  expect(leader({ sharedSlot: SLOT, ...changes }).requests.shouldFetch(3, position)).toBe(isSkipped);
+});
+
+test('a starting member whose disk has lost records keeps its log', () => {
+  expect(leader().requests.shouldFetch(3, { decidedUpTo: 100, foundUpTo: RECORDS })).toBe(true);
+  expect(leader().requests.shouldFetch(3, { decidedUpTo: 100, foundUpTo: RECORDS - 1 })).toBe(false);
 });

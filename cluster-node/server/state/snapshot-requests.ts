@@ -12,7 +12,9 @@ import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
 import { supportsFeature, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 import type { Storage } from '../../storage/storage.ts';
+import type { KnownDisks } from '../members/known-disks.ts';
 import type { NodeMembership } from '../members/membership.ts';
+import type { StartPosition } from '../peer/snapshot-frames.ts';
 import { CHECKSUM_SLOTS_KEPT } from './checksums.ts';
 import { FETCH_COST_BYTES, logCostBytes } from './snapshot-offers.ts';
 import type { SnapshotManager } from './snapshots.ts';
@@ -40,6 +42,7 @@ export interface SnapshotRequestsParts {
   readonly state: Pick<StateManager, 'machine' | 'takeSnapshotAt'>;
   readonly storage: Pick<Storage, 'firstSlot' | 'bytesBetween'>;
   readonly membership: Pick<NodeMembership, 'voters' | 'nameOf'>;
+  readonly disks: Pick<KnownDisks, 'hasLostRecords'>;
   readonly links: {
     releaseOf(member: MemberSlot): PeerRelease | null;
     isConnected(member: MemberSlot): boolean;
@@ -77,7 +80,7 @@ export class SnapshotRequests {
     const { snapshots, membership, state, nowMs } = this.#parts;
     let isTransfer = false;
     await snapshots.serve(membership.nameOf(member), socket, {
-      shouldFetch: (decidedUpTo) => this.shouldFetch(member, decidedUpTo),
+      shouldFetch: (position) => this.shouldFetch(member, position),
       prepare: () => {
         isTransfer = true;
         return this.prepareFor(member);
@@ -96,8 +99,10 @@ export class SnapshotRequests {
   }
 
   /** Whether a starting member should fetch a snapshot instead of rebuilding its own state. */
-  shouldFetch(member: MemberSlot, decidedUpTo: Slot): boolean {
+  shouldFetch(member: MemberSlot, { decidedUpTo, foundUpTo }: StartPosition): boolean {
     if (!this.#isLeading()) return false;
+    // Installing a snapshot adds records to the log. At the member's next start, they could hide the lost ones.
+    if (this.#parts.disks.hasLostRecords(member, foundUpTo)) return false;
     const fromSlot = decidedUpTo + 1;
     this.onLagging(member, fromSlot);
     // While the logs can be compared, the member needs its state: it may hold the only copy of acknowledged writes.

@@ -18,6 +18,7 @@ import type { MachineSnapshot } from '../../kv/snapshot-view.ts';
 import type { HelloFrame } from '../peer/codec.ts';
 import type { PeerTls } from '../peer/identity.ts';
 import { peerAdvisesSnapshot, fetchSnapshot } from '../peer/snapshot-client.ts';
+import type { StartPosition } from '../peer/snapshot-frames.ts';
 import { type SnapshotSource, serveSnapshot } from '../peer/snapshot-server.ts';
 import type { FlightRecorder } from '../../monitoring/recorder/recorder.ts';
 import { isNoSpace, SnapshotFailedError } from '../../storage/errors.ts';
@@ -341,10 +342,10 @@ export class SnapshotManager {
   }
 
   /** For a starting node: asks all peers, and calls `onAdvised` if one advises fetching its snapshot. */
-  askForAdvice(decidedUpTo: Slot, signal: AbortSignal, onAdvised: (peer: MemberAddress) => void): void {
+  askForAdvice(position: StartPosition, signal: AbortSignal, onAdvised: (peer: MemberAddress) => void): void {
     const { hello, tls, peers } = this.#parts;
     for (const peer of peers().filter(({ nodeId }) => nodeId !== hello.nodeId))
-      void peerAdvisesSnapshot(decidedUpTo, { peer, hello, tls, signal }).then(
+      void peerAdvisesSnapshot(position, { peer, hello, tls, signal }).then(
         (isAdvised) => isAdvised && onAdvised(peer),
       );
   }
