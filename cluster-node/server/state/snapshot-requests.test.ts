@@ -65,7 +65,7 @@ function leader(changes: Partial<typeof usual> = {}) {
       if (voterAgrees) snapshots.shared = { ...snapshots.shared, slot: SLOT };
     },
   });
-  return { requests, taken, clock };
+  return { requests, taken, clock, snapshots };
 }
 
 test('the voters take one snapshot at the same slot, and every transfer waits for it', async () => {
@@ -121,4 +121,13 @@ test.for<[string, number, Partial<typeof usual>, boolean]>([
 test('a starting member whose disk has lost records keeps its log', () => {
   expect(leader().requests.shouldFetch(3, { decidedUpTo: 100, foundUpTo: RECORDS })).toBe(true);
   expect(leader().requests.shouldFetch(3, { decidedUpTo: 100, foundUpTo: RECORDS - 1 })).toBe(false);
+});
+
+test('a transfer does not wait for the pacing of a snapshot that was queued behind another', async () => {
+  const { requests, clock, snapshots } = leader({ isAtRest: false });
+  let paced = 2;
+  snapshots.hurry = () => void paced--;
+  Object.defineProperty(snapshots, 'isWriting', { get: () => paced > 0, set: () => {} });
+  await requests.prepareFor(3);
+  expect(clock.nowMs).toBeLessThan(WRITE_MS);
 });

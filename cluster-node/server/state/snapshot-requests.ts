@@ -115,8 +115,7 @@ export class SnapshotRequests {
     const deadlineMs = nowMs() + MAX_WAIT_MS;
     const isReported = this.#reportToLeader(member, fromSlot);
     // A snapshot that is being written may be recent enough.
-    snapshots.hurry();
-    await this.#until(() => !snapshots.isWriting, deadlineMs);
+    await this.#finishWriting(deadlineMs);
     if (isReported) return this.#followLeader(fromSlot, deadlineMs);
     if (!this.#isLeading() || !snapshots.isAtRest || !this.#isWorthwhile(fromSlot)) return;
     const writers = this.#upToDateVoters().filter((voter) => voter !== member);
@@ -125,7 +124,8 @@ export class SnapshotRequests {
     const startedMs = nowMs();
     for (const writer of writers) links.sendCall(writer, { snapshotAt: slot });
     state.takeSnapshotAt(slot);
-    await this.#until(() => state.machine.appliedUpTo >= slot && !snapshots.isWriting, deadlineMs);
+    await this.#until(() => state.machine.appliedUpTo >= slot, deadlineMs);
+    await this.#finishWriting(deadlineMs);
     const comparedByMs = startedMs + 2 * (nowMs() - startedMs) + COMPARISON_MS;
     await this.#until(() => (snapshots.shared?.slot ?? 0) >= slot, Math.min(deadlineMs, comparedByMs));
   }
@@ -143,12 +143,21 @@ export class SnapshotRequests {
     const within = (ms: number) => Math.min(deadlineMs, nowMs() + ms);
     const startedMs = nowMs();
     await this.#until(() => snapshots.isWriting || !this.#isWorthwhile(fromSlot), within(LEADER_ANSWER_MS));
-    await this.#until(() => !snapshots.isWriting, deadlineMs);
+    await this.#finishWriting(deadlineMs);
     await this.#until(() => snapshots.isAtRest, within(nowMs() - startedMs + COMPARISON_MS));
   }
 
   #takesRequests(member: MemberSlot): boolean {
     return supportsFeature(this.#parts.links.releaseOf(member) ?? 'first', 'requestedSnapshots');
+  }
+
+  /** A scheduled snapshot may follow the one that is being written, and would be paced by the load again. */
+  async #finishWriting(deadlineMs: number): Promise<void> {
+    const { snapshots, nowMs, sleep } = this.#parts;
+    while (snapshots.isWriting && nowMs() < deadlineMs) {
+      snapshots.hurry();
+      await sleep(POLL_MS);
+    }
   }
 
   async #until(isDone: () => boolean, deadlineMs: number): Promise<void> {
