@@ -1,5 +1,6 @@
 import { createHook } from 'node:async_hooks';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { ScratchCluster } from './scratch-cluster.ts';
 import { WarmUp } from './warm-up.ts';
 
 interface Host {
@@ -65,4 +66,18 @@ test('opens no file, socket or thread', async () => {
   await warmUpOn({}).finally(() => hook.disable());
   expect(resources).toContain('Immediate');
   expect([...resources].filter((type) => /^(FS|FILE|TCP|UDP|PIPE|TLS|WORKER)/.test(type))).toEqual([]);
+});
+
+test('leaves no trace in the data or the metrics of other nodes in the process', async () => {
+  const tracesIn = (cluster: ScratchCluster | null) =>
+    cluster?.nodes.flatMap(({ port: { machine, meter } }) => [
+      machine.revision > 1,
+      meter.totals().receivedBytes > 0,
+      [...meter.methods.values()].some(({ started }) => started > 0),
+    ]);
+  const bystanders = new ScratchCluster();
+  onTestFinished(() => bystanders.close());
+  const { scratch } = await warmUpOn({});
+  expect(new Set(tracesIn(scratch))).toEqual(new Set([true]));
+  expect(new Set(tracesIn(bystanders))).toEqual(new Set([false]));
 });
