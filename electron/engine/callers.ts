@@ -24,7 +24,7 @@ export class EngineCallers {
     });
   }
 
-  /** Logins that were refused are tried again if the caller brings a person or another SSH agent. */
+  /** Retries refused logins if the new caller can prompt the user or has a different SSH agent. */
   admit(caller: EngineCaller): void {
     presentCallers.add(caller);
     if (!caller.isOnDemand) this.#parts.fleet.monitorAll();

@@ -76,7 +76,7 @@ async function planAccess(parts: AccessParts, { clusterId, change }: AccessPrevi
   return { nodes, before, plan: { ...plan, refusals: [...plan.refusals, lockedOut] }, remedies };
 }
 
-/** The running nodes list more callers of the last minute than their flight records keep. */
+/** Running nodes report more of the last minute's clients than their flight records store. */
 async function latestCallers({ trafficOf, clock }: AccessParts, clusterId: string) {
   const period = { fromUnixMs: clock() - LATELY_MS, toUnixMs: clock() };
   const reports = await Promise.all([trafficOf({ clusterId }), trafficOf({ clusterId, period })]);
@@ -95,7 +95,7 @@ async function stateOf(nodes: NodesToAsk, serializable: boolean): Promise<Access
   return { node: member.name, ...value };
 }
 
-/** A step that got no answer is read back. Sent again, it could undo what somebody else did in between. */
+/** If a step gets no reply, its result is read back. A retry could undo another user's change in between. */
 async function make(nodes: NodesToAsk, step: AccessStep, password: string): Promise<void> {
   try {
     await askNodes({ ...nodes, mayChange: true, isUnguarded: true, check: CHECK }, (client) =>

@@ -1,6 +1,6 @@
 /**
- * Judges those who called lately by the rules that a change would leave. The nodes count who calls, and note the prefix
- * of a client's slowest and largest requests. So a refusal is certain, but `limited` is no promise. Pure.
+ * Checks recent clients against the access rules that would apply after a change. Nodes record only the key prefixes of
+ * a client's slowest and largest requests, so a predicted refusal is certain, but `limited` is no guarantee. Pure.
  */
 import {
   type Client,
@@ -29,7 +29,7 @@ const needs: Readonly<Record<string, 'read' | 'write'>> = {
 };
 const NAMED_PERMISSIONS = 3;
 
-/** Only those for whom something changes. The reports may overlap. */
+/** Returns only the clients whose access changes. The reports may overlap. */
 export function findAffectedCallers(
   reports: readonly Lists[],
   { before, after }: Record<'before' | 'after', AccessRules>,
@@ -78,7 +78,7 @@ function judge(rules: AccessRules, client: Client, requests: readonly NotableReq
 }
 
 function deniedIn({ method, prefix }: NotableRequest, permissions: readonly Permission[]): string[] {
-  // The nodes note a prefix as text, which loses bytes that are not.
+  // Nodes record a prefix as text, which loses any bytes that are not valid text.
   if (prefix === null || prefix.includes('\ufffd')) return [];
   const need = needs[method];
   const used = { kind: 'prefix', key: keyText(Buffer.from(prefix)) } as const;

@@ -1,4 +1,4 @@
-/** Turns a wanted change of users, roles or authentication into steps, or into the reasons against it. Pure. */
+/** Converts a requested change of users, roles or authentication into steps, or into reasons to refuse it. Pure. */
 import { CONSOLE_USER } from '../../../../cluster-node/shared/contract/clients/console-user.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type AccessChange, type Permission, ROOT_NAME } from '../../../contract/access.ts';
@@ -152,7 +152,7 @@ function changingRoles(rules: AccessRules, { user, grant, revoke }: Of<'userRole
   const held = findUser(rules, user)?.roles ?? [];
   return {
     title: `Change the roles of ${user}`,
-    // Granting comes first, so that the user is never without both.
+    // Grant before revoking, so that the user always has the old or the new access.
     steps: [
       ...[...new Set(grant)].filter((role) => !held.includes(role)).map((role) => step.grantRole(user, role)),
       ...[...new Set(revoke)].map((role) => step.revokeRole(user, role)),

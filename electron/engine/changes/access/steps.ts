@@ -1,4 +1,4 @@
-/** The single changes of users and roles: each with its words, its request, and its effect on the rules. */
+/** The individual changes to users and roles, each with its description, request and effect on the rules. */
 import * as pb from '../../../../cluster-node/shared/contract/etcd/rpc.ts';
 import type { Permission, KeyScope } from '../../../contract/access.ts';
 import { permissionName, scopeName } from '../../../contract/access-words.ts';

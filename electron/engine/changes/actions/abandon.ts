@@ -1,6 +1,7 @@
 /**
- * Giving up what did not finish. Mostly only the desired state changes, so this works whatever the hosts are in. The next
- * plan shows what that means for them, and an apply does it. A restore or recovery is taken back on the hosts at once.
+ * Abandons unfinished changes. Usually only the desired state changes, so this works in any state of the hosts: the
+ * next plan shows the effect on them, and an apply carries it out. A restore or recovery is rolled back on the hosts
+ * immediately.
  */
 
 import { createHash } from 'node:crypto';
@@ -71,7 +72,7 @@ export const abandonAction: ActionKind<ActionOf<'abandon'>> = {
   },
 };
 
-/** `given`: what is given up. `kind`: of the first of them. `staying`: what is unfinished about certificates afterwards. */
+/** `given`: the abandoned changes. `kind`: the first change's kind. `staying`: certificate work that remains. */
 function abandonmentOf(status: ClusterStatus) {
   const unfinished = unfinishedWorkOf(status);
   const given = workToAbandon(unfinished);

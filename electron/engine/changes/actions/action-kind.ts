@@ -20,7 +20,7 @@ import type { FaultPort } from './fault-port.ts';
 export interface ActionPort {
   readonly nodes: NodePort;
   readonly faults: FaultPort;
-  /** Gives these changes up. Returns the outcome if it has changed hosts for that. `clusters/` implements this. */
+  /** Abandons these changes. Returns the outcome if that modified any host. `clusters/` implements this. */
   readonly abandon: (
     clusterId: string,
     given: readonly UnfinishedWork[],
@@ -59,24 +59,24 @@ interface Description<A extends Action> {
   already?(status: ClusterStatus, action: A): string | null;
   /** Predicts the effect, including any reasons to refuse the action. Pure. */
   consequence(status: ClusterStatus, action: A): ConsequenceDraft;
-  /** If another change does the work: what the steps of its plan say. */
+  /** For an action that delegates to another change: the step descriptions from that change's plan. */
   runs?(port: ActionDelegates, status: ClusterStatus): ActionConsequence['runs'] | Promise<ActionConsequence['runs']>;
-  /** What it touches besides the nodes that its steps stop. Several steps touch all nodes and the leader. */
+  /** What the action affects besides the nodes it stops. A multi-step action affects all nodes and the leader. */
   touches?(action: A, status: ClusterStatus): Pick<ConflictScope, 'changes' | 'needs'> | 'all';
   /** The action may run even while another operation or another console is changing the cluster. */
   readonly waitsForNobody?: true;
-  /** It is a way out of an unfinished restore, recovery or destruction, beside which other actions are refused. */
+  /** The action resolves an unfinished restore, recovery or destruction, during which other actions are refused. */
   readonly endsOrders?: true;
 }
 
-/** The preview shows these steps. Several run under the hosts' lock, so that no other console acts between them. */
+/** The preview shows these steps. Multiple steps run under the operation lock, which keeps other consoles out. */
 interface InSteps<A extends Action> {
-  /** Pure. After an interruption, the same action skips those that were done, and repeats the one that was running. */
+  /** Pure. A rerun after an interruption skips the completed steps and repeats the step that was running. */
   steps(status: ClusterStatus, action: A): readonly ActionStep[];
 }
 
 export interface ActionStep extends Pick<ChangeStep<never>, 'title' | 'stops'> {
-  /** Its lines in the preview. */
+  /** The step's lines in the preview. */
   readonly says: ActionConsequence['runs'];
   readonly run: (port: ActionPort, run: OperationRun) => Promise<ChangeOutcome>;
 }
@@ -86,7 +86,7 @@ interface InOneStep<A extends Action> {
   readonly run: (port: ActionPort, run: OperationRun, action: A) => Promise<ChangeOutcome>;
 }
 
-/** Another change does the work. */
+/** An action that delegates its work to another change. */
 interface BeginsItself<A extends Action> {
   readonly begin: (port: ActionDelegates, action: A) => Operation | Promise<Operation>;
 }

@@ -87,7 +87,7 @@ const act: Change<Action, Facts, ActionContext> = {
   },
 };
 
-/** A kill does not count as a stop, because it is the way out of one that hangs. */
+/** A kill does not count as a stop, because the operator needs it to end a stop that hangs. */
 function touchesOf(status: ClusterStatus, action: Action): ConflictScope | undefined {
   const kind = actionKindOf(action);
   const own = kind.touches?.(action, status) ?? {};
@@ -128,7 +128,7 @@ export async function beginAction(parts: ActionContext, request: ChangeRequest<A
   return operation;
 }
 
-/** Puts what an action asks of the hosts' agents into its entry in the audit log. */
+/** Records an action's requests to the hosts' agents in its audit log entry. */
 function auditedPort({ parts, log }: StepContext<ActionPort & RunnerContext>): ActionPort {
   const { nodes, faults, store } = parts;
   const call: AgentPool['call'] = (hostId, name, params) => {

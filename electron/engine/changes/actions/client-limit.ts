@@ -62,7 +62,7 @@ export const clientLimitAction: ActionKind<ActionOf<'clientLimit'>> = {
     undo: `Remove the limit. It expires after ${formatDuration(durationMs)}.`,
     after: connectivityNow(status),
   }),
-  // The client may be what holds up another change.
+  // The client to be limited may be blocking another change.
   waitsForNobody: true,
   run: (port, { signal }, action) =>
     send(
@@ -113,7 +113,7 @@ export const clientUnlimitAction: ActionKind<ActionOf<'clientUnlimit'>> = {
         hadLimit ? `Removed the limit on "${client}".` : `Found no limit on "${client}" to remove.`,
         ...(others.length === 0 ? [] : [stayInEffect(others)]),
       ].join(' ');
-    // Sent even if no limit was found, because a node that is down may have one and would spread it on its return.
+    // Sent even if no limit was found, because a node that is down may have a limit and would spread it on its return.
     return send(port, { ...action, rate: 0, ttlMs: 0, signal }, done);
   },
 };
@@ -180,7 +180,7 @@ function knownMatches({ members }: ClusterStatus, selector: string) {
   return seen.filter((one) => !isConsoleClient(one) && clientSelectorsOf(one).includes(selector));
 }
 
-/** A request must pass every limit that matches its client, so a limit under another name cannot relax one. */
+/** A request must pass every limit that matches its client, so a new limit cannot relax a differently named limit. */
 function stricterLimits(status: ClusterStatus, { client, rate }: Pick<LimitRequest, 'client' | 'rate'>): string[] {
   const aliases = new Set(knownMatches(status, client).flatMap(clientSelectorsOf));
   return limitsOf(status)
@@ -209,7 +209,7 @@ async function send(
   const answers = await Promise.allSettled(
     asked.map(({ hostId, nodeId }) => nodes.agents.call(hostId, 'limitClient', { nodeId, ...order })),
   );
-  // A node raises the version if it has a later one, and may get the order from a peer first.
+  // A node raises the version if it already has a later version, and may receive the limit from a peer first.
   const isOwn = (limit?: ActiveLimit) => limit?.rate === rate && (limit.version ?? Infinity) >= order.version;
   const confirming = (status: ClusterStatus) =>
     enforcing(status).filter(({ sample }) => {
@@ -236,7 +236,7 @@ async function send(
     return `${name} has not confirmed the change; it will receive the change when it connects to a peer.`;
   });
   notes.unshift(...stricterLimits(after, order));
-  // Samples lag behind the nodes, so the consent cannot cover a limit that was set within the last moment.
+  // Samples lag behind the nodes, so the consent cannot cover a limit that was only just set.
   const isUnseen = (limit: ActiveLimit) =>
     (ttlMs === 0 || !isOwn(limit)) && limit.version !== limitOn(before, client)?.version;
   const unseen = answers

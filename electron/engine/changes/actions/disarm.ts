@@ -21,7 +21,7 @@ export const alarmsDisarmAction: ActionKind<ActionOf<'alarmsDisarm'>> = {
       after: connectivityNow(status),
     };
   },
-  // The change that it would wait for may be held up by the alarm.
+  // Do not wait for a running change, because the alarm may be blocking that change.
   waitsForNobody: true,
   async run({ disarm, nodes }, { signal }, { clusterId }) {
     const ended = await disarm(clusterId);

@@ -8,16 +8,16 @@ import { type Advice } from '../../state/failures/pure/advice.ts';
 export interface ConsequenceDraft {
   readonly refusals: readonly Advice[];
   readonly warnings: readonly string[];
-  /** What it mends, beyond what the figures show. */
+  /** What the action repairs, beyond what the figures show. */
   readonly result?: string;
-  /** Missing: what its steps say. */
+  /** Defaults to the descriptions of the action's steps. */
   readonly runs?: ActionConsequence['runs'];
   readonly after: Connectivity;
-  /** It runs through `stopVoter`, which counts only the nodes that work with the present leader. */
+  /** The action uses `stopVoter`, which counts only the nodes that work with the current leader. */
   readonly stopsVoter?: true;
-  /** All nodes are down on the way to `after`. */
+  /** All nodes are down for a while before the cluster reaches the `after` state. */
   readonly stopsAll?: boolean;
-  /** It takes nothing from clients, even if the quorum is unknown. */
+  /** The action cannot reduce service to clients, even if the quorum is unknown. */
   readonly onlyStarts?: true;
   readonly abandons?: Consent['abandons'];
   readonly replacesLimit?: Consent['replacesLimit'];

@@ -21,9 +21,9 @@ import { waitForStatus, leaderChangeAfter, memberOf } from '../runner/follow.ts'
 import { staysWithoutQuorum } from '../runner/stop-obstacles.ts';
 
 const TRANSFER_TIMEOUT_MS = 5000;
-/** How often one leader is asked. */
+/** The maximum number of transfer requests to one leader. */
 const MAX_ATTEMPTS = 3;
-/** If a sync takes about an election timeout, a third node often wins the target's election. It is asked in turn. */
+/** If a sync takes about an election timeout, a third node often wins the target's election. It is asked next. */
 const MAX_LEADERS = 6;
 /** How long to wait for the new leader if leadership has moved by itself. */
 const NEXT_WITHIN_MS = 2000;
@@ -36,7 +36,7 @@ export async function runFailover(
   run: OperationRun,
   at: { clusterId: string; target: string; isChosen?: boolean },
 ): Promise<Awaited<ReturnType<OperationBody>>> {
-  // Samples of different moments show no leader for a while after a change of members or of the ballot.
+  // Samples are taken at different times, so they briefly show no leader after a membership or ballot change.
   const settled = { clusterId: at.clusterId, timeoutMs: timeoutsMs.election, signal: run.signal };
   const before =
     (await waitForStatus(port, settled, (now) => (now.leader !== null || staysWithoutQuorum(now) ? now : null))) ??
@@ -68,7 +68,7 @@ export async function runFailover(
   return `${leader.name} transferred leadership to ${target.name}, ballot ${formatBallot(ballot)}${measured}.`;
 }
 
-/** The working node that should lead instead of this one: the most advanced of the preferred site, or else of all. */
+/** The working node that should take over: the most up-to-date in the preferred site, or else in the cluster. */
 export function successorOf(status: ClusterStatus, memberSlot: number): MemberStatus | undefined {
   const leaving = maintenanceOf(status)?.nodeId;
   const others = status.members.filter(
@@ -185,8 +185,8 @@ function commandOf(nodeId: string): string {
 }
 
 /**
- * Waits until a quorum follows the target under a higher ballot than that of the `last` leader asked, who may have led again
- * between two attempts; returns that ballot. Throws FailureError.
+ * Waits until a quorum follows the target, and returns the new ballot. It must exceed the ballot of the `last` leader
+ * asked, which may have led again between two attempts. Throws FailureError.
  */
 async function confirm(
   port: NodePort,

@@ -308,7 +308,7 @@ async function undoCommands(
   return [...results.values()];
 }
 
-/** One outcome for several parts of a healing. Throws the first failure. */
+/** Combines the results of a heal operation's parts into one outcome. Throws the first failure. */
 function combineHealResults(results: readonly PromiseSettledResult<ChangeOutcome>[]): ChangeOutcome {
   const outcomes = results.map((result) => {
     if (result.status === 'rejected') throw result.reason;

@@ -22,7 +22,7 @@ export interface FaultInjection {
   readonly nature: FaultTraits;
   readonly ttlMs: number;
   readonly holders: readonly MemberStatus[];
-  /** What differs from holder to holder, by node id. */
+  /** Per-node overrides, keyed by node id. */
   readonly own?: ReadonlyMap<string, { readonly fault?: Fault; readonly aim: PacketMatch }>;
   /** What each holder does: "Set the deadline and cut the links". */
   readonly step: string;

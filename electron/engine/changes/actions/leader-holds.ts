@@ -8,7 +8,7 @@ import type { OperationManager } from '../../state/operations/operations.ts';
 
 const HOLD_MS = 10_000;
 const RENEW_MS = 2000;
-/** These do not depend on who leads, or move leadership themselves. */
+/** These operations either do not depend on which node leads, or move leadership themselves. */
 const UNHELD = new Set<Operation['kind']>([
   'clusterBackup',
   'failover',
@@ -23,7 +23,7 @@ export interface LeaderHoldsParts {
   readonly nodes: Pick<NodePort, 'agents' | 'status'>;
 }
 
-/** Returns a function that stops it. */
+/** Returns a function that stops suspending leader placement. */
 export function suspendLeaderPlacement({ operations, nodes }: LeaderHoldsParts): () => void {
   const held = new Set<string>();
   const hold = async ({ kind, clusterId }: Operation) => {
@@ -34,7 +34,7 @@ export function suspendLeaderPlacement({ operations, nodes }: LeaderHoldsParts):
       asked.map(({ hostId, nodeId }) => nodes.agents.call(hostId, 'holdLeader', { nodeId, ms: HOLD_MS })),
     );
   };
-  // The operation itself reports nodes that are away, and a cluster that is gone. One node's hold is enough.
+  // Errors are ignored: the operation reports unreachable nodes and a deleted cluster. A hold on one node is enough.
   const holdFor = (running: readonly Operation[]) => void Promise.allSettled(running.map(hold));
   const renewal = setInterval(() => {
     held.clear();

@@ -14,7 +14,7 @@ import { asNextStep, seeLogAdvice } from '../../state/failures/pure/advice.ts';
 import type { OperationRun, StepName } from '../../state/operations/operations.ts';
 import { catchUpTargetSlot, memberOf } from '../runner/follow.ts';
 
-/** How long a service is asked again after a call without an answer. */
+/** How long to poll a service's state after a call that got no reply. */
 const READ_BACK_MS = 30_000;
 
 /** The node and the cluster as they were when the operation began. */

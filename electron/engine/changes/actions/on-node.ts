@@ -94,7 +94,7 @@ export function unreachableRefusals(status: ClusterStatus, member: MemberStatus)
   if (host?.agentConnected) return [];
   const refusal = `${host?.name ?? member.hostId} cannot be reached now, so ${member.name} cannot be controlled.`;
   if (!host?.failure) return [refusal];
-  // The connection to a host does not know its clusters.
+  // Adds the cluster to the remedies, because a host's connection does not know its clusters.
   const remedies = host.failure.remedies?.map((remedy) => ({ cluster: status.cluster.name, ...remedy }));
   return [joinAdvice([refusal, failureAsAdvice({ ...host.failure, remedies })])];
 }

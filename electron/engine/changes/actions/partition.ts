@@ -156,7 +156,7 @@ function leaderCutWarning(status: ClusterStatus, after: Connectivity): string[] 
   ];
 }
 
-/** Running members that will not work, by name. Those that still reach the leader through other nodes keep up. */
+/** Names the running members that will stop working. Members that reach the leader through other nodes keep up. */
 function unfollowedWarning(status: ClusterStatus, after: Connectivity): string[] {
   const { leader, working } = availabilityAt(after, status.quorumSize);
   if (leader === null) return [];

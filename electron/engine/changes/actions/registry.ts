@@ -27,7 +27,7 @@ import { pauseAction } from './pause.ts';
 import { nodeRestartAction } from './restart.ts';
 import { nodeStartAction, nodesStartAction } from './start.ts';
 
-/** These have a file of their own. Every other fault gets its action from its description. */
+/** The action kinds that have their own file. The action of every other fault is derived from its description. */
 type OwnKind = Exclude<Action['kind'], FaultKindName> | 'partition' | 'pause';
 
 /** In the order in which they are offered. */

@@ -29,7 +29,7 @@ export const nodeRestartAction: ActionKind<ActionOf<'nodeRestart'>> = {
   }),
 };
 
-/** It is frozen for its peers too, or merely stopped. So the cluster has nothing more to lose, and gets it back. */
+/** True if the node is stopped, or frozen for its peers too. A restart then costs nothing and brings the node back. */
 function isMendedByRestart(status: ClusterStatus, member: MemberStatus): boolean {
   const { service, memberSlot, disabledBy } = member;
   if (disabledBy.length > 0) return false;

@@ -104,7 +104,7 @@ async function startSeveral(
     nodes.map((began) => setServiceState(port, run, { began, step: 'Start', call: 'start', wanted: 'running' })),
   );
   const started = nodes.filter((_, at) => starts[at]?.status === 'fulfilled');
-  // Waits for all of them. Otherwise the first one would report a missing quorum while the others are starting.
+  // Wait for all nodes. Otherwise the first node would report a missing quorum while the others are starting.
   const isUp = (status: ClusterStatus) => started.every(({ nodeId }) => memberOf(status, nodeId).alive);
   if (nodes.length > 1) await awaitReports(port, { clusterId, signal: run.signal }, isUp);
   const outcomes = await Promise.all(

@@ -1,4 +1,4 @@
-/** The steps of an action, whichever way its kind gives them. */
+/** Returns an action's steps in one form, however its kind defines them. */
 import type { Action } from '../../../contract/actions.ts';
 import type { Consent } from '../../../contract/consent.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';

@@ -25,7 +25,7 @@ interface Stop {
   readonly verb: PlannedStop['verb'];
   /** `usual`: what the loss of any node means. */
   readonly consequence: (status: ClusterStatus, member: MemberStatus, usual: ConsequenceDraft) => ConsequenceDraft;
-  /** Its line in the preview. */
+  /** The action's line in the preview. */
   readonly says: (member: MemberStatus) => string;
   readonly run: (nodes: NodePort, run: OperationRun, began: NodeActionContext) => Promise<ChangeOutcome>;
 }

@@ -11,7 +11,10 @@ import { writeDurably } from '../../state/computer/private-files.ts';
 import { type ClusterRecord, digestOfDuties } from '../cluster-record/cluster-record.ts';
 import type { FoundNode } from './found-on-host.ts';
 
-/** Keeps the nodes' certificates and keys, so that the next plan has nothing to replace. `keepsNewer`: unless this console has issued later ones. */
+/**
+ * Saves the nodes' certificates and keys, so that the next plan has nothing to replace. `keepsNewer`: does not
+ * overwrite newer certificates that this console has issued.
+ */
 export async function saveNodeKeys(
   dir: string,
   nodes: readonly FoundNode[],
@@ -35,9 +38,9 @@ function issuedAt(certificate: string): number {
 }
 
 /**
- * Stores the authorities that the nodes trust. A key of any other one is deleted, with the operator's certificate. A
- * replacement that this console has begun stays if the hosts are still in it. `issuer`: the chain of the cluster's
- * intermediate.
+ * Stores the CAs that the nodes trust. Deletes the key of any other CA, along with the operator's certificate. Keeps a
+ * rotation that this console began if it is still in progress on the hosts. `issuer`: the chain of the cluster's
+ * intermediate CA.
  */
 export async function saveAuthorities(
   keys: ClusterKeys,

@@ -1,6 +1,6 @@
 /**
- * Adopts a cluster from the record on its hosts. The first step only looks and changes nothing. The second one adopts
- * exactly what was shown. Only an adoption makes a console trust a new host or a new CA.
+ * Adopts a cluster from the record on its hosts. The first step is a read-only preview. The second step adopts exactly
+ * what was shown. Only an adoption makes a console trust a new host or a new CA.
  */
 import type { ClusterAdoption, AdoptionRequest } from '../../../contract/adoption.ts';
 import { certificateFingerprint } from '../../state/certificates/validity.ts';

@@ -1,4 +1,4 @@
-/** Takes a newer record without the operator, unless that would make this console trust something new. */
+/** Imports a newer record automatically, unless this console would have to trust something new. */
 import { isDeepStrictEqual } from 'node:util';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { certificateFingerprint } from '../../state/certificates/validity.ts';

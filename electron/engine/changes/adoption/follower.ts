@@ -26,11 +26,11 @@ const ignore = () => undefined;
 
 interface Followed {
   readonly readings: HostReadings;
-  /** Why the record cannot be taken. */
+  /** Why the record cannot be imported. */
   behind: Failure | null;
   /** When to judge the readings again, even if they stay the same. */
   dueAtUnixMs: number;
-  /** The last judgement. They run one after the other. */
+  /** The latest evaluation of the readings. Evaluations run sequentially. */
   judging: Promise<void>;
   isRefreshing: boolean;
 }
@@ -61,11 +61,11 @@ export class RecordSyncer {
             this.#refreshIfDue(clusterId);
           }
         },
-        // After an upgrade by another console, the agent of the known release may be gone.
+        // After an upgrade by another console, the agent release that this console knows may no longer be installed.
         onState: (hostId, { kind }) => kind === 'lost' && clustersOn(hostId).forEach((one) => this.#refreshIfDue(one)),
         onNodeEvents: ignore,
       }),
-      // It may be the host that was missing.
+      // The added or changed host may be the host that a record's import was missing.
       hosts.onChange(() => {
         for (const followed of this.#followed.values()) if (followed.behind) followed.dueAtUnixMs = 0;
       }),
@@ -104,7 +104,7 @@ export class RecordSyncer {
       await Promise.all([this.#wait(readings, begun), auditCopies.read(clusterId, { isForced })]);
       followed.judging = followed.judging.then(() => this.#judge(clusterId, followed));
       await followed.judging;
-      // A new record may name hosts that have a still newer one.
+      // A new record may name hosts that have a still newer record.
       if (this.#closed.signal.aborted || knownRecord(store, clusterId)?.digest === known?.digest)
         return readings.answering().length > 0;
       isForced = false;
@@ -206,7 +206,7 @@ export class RecordSyncer {
     } catch (error) {
       if (!['noRecord', 'recordNotOurs'].includes(failureOf(error).kind)) throw error;
     }
-    // An invalid record remains in the way. For a valid one that was not taken, the next change asks the hosts again.
+    // An invalid record keeps blocking changes. If a valid record was not imported, the next change rereads it.
     const left = await this.#whyBehind(cluster, readings);
     return left?.kind === 'behind' ? null : left;
   }

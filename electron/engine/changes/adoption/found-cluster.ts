@@ -105,13 +105,13 @@ export function acceptedAuthorities(found: readonly HostScanResult[], input: Aut
 }
 
 /**
- * The authority that signed the record, and all others that most nodes trust, oldest first: there are several while one
- * replaces another, and clients may have moved to a new one that a node still lacks. What fewer nodes trust is not
- * taken, because an apply would bring it to all.
+ * The CA that signed the record, and all other CAs that most nodes trust, oldest first. There are several during a
+ * rotation, and clients may already use a new CA that a node still lacks. A CA that fewer nodes trust is not imported,
+ * because an apply would distribute it to all nodes.
  */
 export function trustedAuthorities(found: readonly HostScanResult[], clusterId: string, signer: string): string[] {
   const lists = found.flatMap(({ nodes }) => nodes.map((node) => certificatesOf(node, clusterId)));
-  // A node that does not trust the signer was left out of the replacement, and says nothing about the present.
+  // A node that does not trust the signer missed the rotation, so its list of CAs is outdated.
   const current = lists.some((list) => list.includes(signer)) ? lists.filter((list) => list.includes(signer)) : lists;
   const longestFirst = current.filter((list) => list.length > 0).toSorted((a, b) => b.length - a.length);
   const isOfMost = (one: string) =>
@@ -126,17 +126,17 @@ function certificatesOf(node: FoundNode, clusterId: string): string[] {
 
 export interface NewestRecord {
   readonly signed: SignedRecord;
-  /** Name of a host that has it. */
+  /** The name of a host that has the record. */
   readonly host: string;
   /** One sentence for each host with a different record. */
   readonly differences: readonly string[];
-  /** Digests of the other records with its number. */
+  /** Digests of other records with the same sequence number. */
   readonly rivals: string[];
 }
 
 /**
- * The record with the highest number that is not superseded. If several have that number, the most frequent one. Throws
- * FailureError `recordNotOurs`, and `behind` for a later release's.
+ * The record with the highest number that is not superseded. If several have that number, the most common record.
+ * Throws FailureError `recordNotOurs`, and `behind` for a record from a later release.
  */
 export function newestRecord(
   found: readonly HostScanResult[],

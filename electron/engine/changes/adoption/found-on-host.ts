@@ -55,11 +55,11 @@ export const findClusters: ReadingScript<
 export interface HostSearch {
   readonly withKeys: boolean;
   readonly signal: AbortSignal;
-  /** Missing: both places. */
+  /** If omitted, both installation modes are scanned. */
   readonly place?: InstallMode;
 }
 
-/** Omits a place without files of Synod. Throws SshError, FailureError. */
+/** Omits an installation mode that has no Synod files. Throws SshError, FailureError. */
 export async function scanHost(
   { port }: ClusterContext,
   host: StoredHost,

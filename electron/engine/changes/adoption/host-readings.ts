@@ -11,7 +11,7 @@ import type { RecordOnHost } from '../cluster-record/judge.ts';
 import type { LockOwner } from '../cluster-record/lock-file.ts';
 import { hostsToQuery } from '../cluster-record/read-host-records.ts';
 
-/** A host without an agent, or with that of 0.5.0 or earlier, is read again after this time. */
+/** A host without an agent, or with an agent of 0.5.0 or earlier, is read again after this time. */
 const READ_INTERVAL_MS = 15_000;
 
 interface Reading {
@@ -138,7 +138,7 @@ export class HostReadings {
     return answers.length > 0 && answers.length === this.hostCount && answers.every(({ digest }) => digest === null);
   }
 
-  /** The operation of another console. A host that was down when an operation ended keeps its lock, so most must agree. */
+  /** The lock of another console's operation. Most hosts must agree, because a host that was down keeps old locks. */
   lockOwner(): LockOwner | undefined {
     const nowUnixMs = this.#parts.clock();
     const answers = this.#hostIds

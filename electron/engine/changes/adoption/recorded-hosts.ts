@@ -60,7 +60,7 @@ export function remainingMembers(store: FleetStore, { cluster, members }: Cluste
   );
 }
 
-/** The node's previous host, if another console has changed its address and the known one does not have the node. */
+/** The node's previous host, if another console has changed its address and the node is not at the old address. */
 export function movedHost(
   store: FleetStore,
   found: readonly HostScanResult[],
@@ -70,7 +70,7 @@ export function movedHost(
   if (before === null || hostOfNode(found, member.nodeId)) return null;
   const host = store.getHost(before.hostId);
   if (member.host.peerAddress === undefined) return before.address === member.address ? null : host;
-  // This console may log in at another address than the one on record, so only a change of the record is a move.
+  // This console's SSH address may differ from the recorded address, so only a change in the record counts as a move.
   const recorded = knownRecord(store, before.clusterId)?.nodes?.[member.nodeId]?.address ?? member.host.address;
   return recorded === member.host.address || host?.address === member.host.address ? null : host;
 }
@@ -110,7 +110,7 @@ export async function resolveMemberHosts(
   return hostIds;
 }
 
-/** The host gets the addresses of its node. This console may log in at another address than the one on record. */
+/** Copies the node's addresses to its host. This console's SSH address may differ from the recorded address. */
 async function takeNetwork(hosts: ClusterContext['hosts'], hostId: string, member: RecordedMember): Promise<void> {
   const host = hosts.get(hostId);
   if (!hasOwnNetwork(host) && !hasOwnNetwork(member.host)) return;

@@ -71,7 +71,7 @@ export async function searchHosts(
     );
     const more = [...named].filter(({ hostId }) => !asked.has(hostId) && !silent.includes(hostId));
     if (more.length > 0) {
-      // They may have a still newer record, which names further hosts.
+      // These hosts may have an even newer record, which names further hosts.
       await ask(more);
       continue;
     }

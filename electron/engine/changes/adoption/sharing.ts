@@ -68,7 +68,7 @@ async function keepSealedKeys(
   const keys = keysOf(clusterId);
   const here = await keys.authorityHere();
   const authority = certificateFingerprint(pair.certificate);
-  // A key that is here may be the only copy, so it gives way only to that of its successor.
+  // The local CA key may be the only copy, so only the key of the succeeding CA may replace it.
   const kept = here.isSuperseded && pair.certificate === here.certificates.at(-1) ? null : here.pair;
   const before = (kept === null ? here.certificates : [kept.certificate]).map(certificateFingerprint);
   if (before.length > 0 && !before.includes(authority))

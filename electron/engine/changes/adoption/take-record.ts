@@ -19,7 +19,7 @@ import type { RecordSearchResult } from './search.ts';
 
 type Named = Pick<StoredCluster, 'clusterId' | 'name'>;
 
-/** An operation works with the copy from which it was planned. */
+/** A running operation depends on the copy of the cluster from which it was planned. */
 export function runningOperationOn({ store, operations }: ClusterContext, cluster: Named) {
   const reserves = store.listNodes(cluster.clusterId).map(({ hostId }) => hostId);
   return conflictOf(operations, { cluster, touches: { reserves } });
@@ -42,7 +42,8 @@ function busy(title: string): FailureError {
 /**
  * The cluster and the record's number change in one transaction, after the files. An operation that begins before that
  * finds the newer record when it takes the lock. `isChanging`: another console holds the lock, so the hosts' files may
- * still change. `isAdoption`: the operator has asked for this, so one host's word counts. Throws FailureError `busy`.
+ * still change. `isAdoption`: the operator has asked for this, so a single host's data is trusted. Throws FailureError
+ * `busy`.
  */
 export async function importClusterRecord(
   parts: ApplyContext,
@@ -91,7 +92,7 @@ export async function importClusterRecord(
 }
 
 /**
- * For a record that was taken before: reads the files of the nodes that could not be read then. While `isChanging`,
+ * For a record that was already imported: reads the files of the nodes that could not be read then. While `isChanging`,
  * the nodes still count as unread. Throws FailureError `busy`.
  */
 export async function importUnreadFiles(
@@ -127,7 +128,7 @@ function nodesIn({ found, newest }: RecordSearchResult): FoundNode[] {
     .filter((node) => node.config?.clusterId === cluster.clusterId && isMember(node));
 }
 
-/** Duties that were stored here but have reached no node stay, unless a change as late as theirs has. */
+/** Keeps locally stored duties that reached no node, unless the nodes have duties that are at least as new. */
 async function withDuties(
   parts: ApplyContext,
   { record, theirs }: { record: ClusterRecord; theirs: DutiesFile | null },
@@ -176,7 +177,7 @@ function keepCluster(
 function lifecycleAfter({ lastOperation: { kind, result }, progress }: ClusterRecord): StoredCluster['lifecycle'] {
   if (kind === 'clusterDestroy') return 'destroying';
   const needsNoApply = ['clusterRestart', 'membersChange', 'setAsideDelete', 'certificatesRotate', 'dutiesChange'];
-  // A console that was killed could not record how far it came.
+  // A console that was killed could not record its progress.
   const isOpen = progress ? result === 'inProgress' : result !== 'succeeded';
   if (isOpen && !needsNoApply.includes(kind)) return 'incomplete';
   return progress?.lifecycle === 'provisioning' ? 'incomplete' : (progress?.lifecycle ?? 'provisioned');

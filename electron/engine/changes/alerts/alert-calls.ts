@@ -12,7 +12,7 @@ import { alertSettingsChange, receiverNamed } from './changes.ts';
 import { alertRules } from './rules.ts';
 
 const os = implement(alertCalls);
-/** A node waits longer for a mail server than a person does. */
+/** A node's timeout for a mail server is longer than a user would normally wait. */
 const TEST_WITHIN_MS = 120_000;
 
 export function alertHandlers(parts: ProvisioningParts) {

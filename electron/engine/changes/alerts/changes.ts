@@ -1,4 +1,4 @@
-/** What each change does to a cluster's alerts, and how it is told. No text here holds a URL or a password. */
+/** What each change does to a cluster's alerts, and how it is described. No text here contains a URL or a password. */
 import { X509Certificate } from 'node:crypto';
 import {
   detectWebhookFormat,
@@ -152,7 +152,7 @@ function describeFormat(receiver: NewReceiver): string {
   return format === 'alertmanager' ? '' : `, in ${webhookFormatLabels[format]} format`;
 }
 
-/** The cluster's silence and those of hosts end separately. `hostId` null: the cluster's. */
+/** The cluster's silence and the hosts' silences end separately. `hostId` null: the cluster's silence. */
 function describeEnd(
   which: string,
   hostId: string | null,
@@ -187,7 +187,7 @@ export function receiverNamed(receivers: readonly Receiver[], name: string, clus
   });
 }
 
-/** Parts the receiver from its secrets. Throws FailureError `badInput`. */
+/** Separates the receiver from its secrets. Throws FailureError `badInput`. */
 export function receiverOf(given: NewReceiver): { receiver: Receiver; secrets: Secrets } {
   const common = { name: given.name ?? given.kind, ...(given.ca !== undefined && { ca: authoritiesIn(given.ca) }) };
   if (given.kind !== 'mail') {

@@ -8,7 +8,7 @@ import { nodeConditions } from '../../../../cluster-node/shared/judgement/node-c
 import { incidentKindOf } from '../../../../cluster-node/shared/judgement/health-problem.ts';
 import type { AlertRule } from '../../../contract/alerts.ts';
 
-/** Only a console reports these. To its peers, a node that is down in any way is silent. */
+/** Only a console reports these conditions. Peers see a node that is down as silent, whatever the cause. */
 const OF_CONSOLE: ReadonlySet<ConditionName> = new Set([
   'silence',
   'slowCommits',
@@ -28,7 +28,7 @@ export function describeCondition(name: ConditionName): string {
   return `${incident?.[0] === 'host' ? 'A host' : name in nodeConditions ? 'A node' : 'The cluster'} ${says[0]}`;
 }
 
-/** The rows of the judge's table that send an alert, outages first. */
+/** The rows of the table of conditions that send an alert, outages first. */
 export function alertRules(): AlertRule[] {
   const rules = conditionNames.filter(sendsAlert).map((name): AlertRule => {
     const { kind } = incidentKindOf(name);

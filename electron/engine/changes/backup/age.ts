@@ -31,13 +31,13 @@ export interface ByteSink {
   end(): Promise<void>;
 }
 
-/** Appends to the file. Nothing in the clear reaches the disk. */
+/** Appends to the file. No plaintext reaches the disk. */
 export async function encryptingTo(file: FileHandle, recipients: readonly string[]): Promise<ByteSink> {
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
   const encrypted = await (await encrypterFor(recipients)).encrypt(readable);
   let failure: Error | null = null;
   const written = (async () => {
-    // It reads on after a failure, because `write` would otherwise wait forever.
+    // Keep reading after a failure, because `write` would otherwise wait forever.
     for await (const chunk of encrypted)
       if (!failure) await file.writeFile(chunk).catch((error: Error) => (failure = error));
   })();

@@ -30,13 +30,13 @@ export class BackupWriter {
   #snapshotBytes = 0;
   #isBegun = false;
 
-  /** `sink`: what the bytes go through on their way to the file. */
+  /** `sink`: an optional stage that the bytes pass through before they reach the file. */
   constructor(file: FileHandle, sink?: ByteSink) {
     this.#file = file;
     this.#sink = sink ?? { write: (bytes) => file.writeFile(bytes), end: () => Promise.resolve() };
   }
 
-  /** Appends a piece of the snapshot. */
+  /** Appends a chunk of the snapshot. */
   async add(bytes: Uint8Array): Promise<void> {
     if (!this.#isBegun) await this.#write(BACKUP_MAGIC_BYTES);
     this.#isBegun = true;
@@ -69,8 +69,8 @@ export class BackupWriter {
 }
 
 /**
- * Reads and verifies the whole file. `onSnapshot` gets the snapshot in pieces, which are only verified at the end.
- * It also reads files of `etcdctl snapshot save`. Throws FailureError `badBackup`, `identityNeeded`.
+ * Reads and verifies the whole file. `onSnapshot` gets the snapshot in chunks, which are only verified at the end. It
+ * also reads files of `etcdctl snapshot save`. Throws FailureError `badBackup`, `identityNeeded`.
  */
 export async function readBackup(
   path: string,

@@ -12,15 +12,15 @@ import { BACKUP_MAGIC_BYTES } from './backup-file.ts';
 /** The digest of each key's value. Keys are Latin-1 texts, which keep any bytes. */
 type KeyDigests = Map<string, string>;
 
-/** What a restore brings. */
+/** The data that a restore would load. */
 export interface RestoredContent {
   readonly keys: KeyDigests;
   readonly isAuthEnabled: boolean;
-  /** It is from a cluster that has recorded changes. */
+  /** The backup is from a cluster that has recorded changes. */
   readonly hasStamps?: boolean;
 }
 
-/** What it meets. */
+/** How a restore would affect the cluster's current keys. */
 export interface RestoreImpact {
   readonly changes: KeyChanges;
   readonly isAuthEnabled: boolean;

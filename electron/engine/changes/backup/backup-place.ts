@@ -56,7 +56,7 @@ export async function writeIntoFile(
   try {
     await Promise.all([finished(file), fill(file)]);
   } catch (error) {
-    // What has arrived tells the caller where the source failed.
+    // The bytes written so far show the caller where the source failed.
     if (file.writableEnded) await finished(file).catch(() => undefined);
     // A pipeline also hands the errors of its source to the file.
     const cause: NodeJS.ErrnoException | null = file.errored;

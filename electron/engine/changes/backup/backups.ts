@@ -17,7 +17,9 @@ import { PARTIAL_FILE_PATTERN, type BackupFile, takeBackup } from './take-backup
 const TAKEN = { kind: 'backup', schema: takenBackupSchema, limit: 100 };
 const MAX_NAMED = 5;
 
-/** Saves an earlier generation from the hosts' disks. `generation` null: the newest. `node`: only what this one has. */
+/**
+ * Saves an earlier generation from the hosts' disks. `generation` null: the newest. `node`: only what that node has.
+ */
 export type BackupFromDisks = (
   request: BackupFile & { cluster: StoredCluster; generation: number | null; node: string | null },
   at: { signal: AbortSignal; report: StepReport },
@@ -25,7 +27,7 @@ export type BackupFromDisks = (
 
 interface Taken {
   readonly made: BackupManifest;
-  /** Sentences on what may be missing in it. */
+  /** Warnings about data that may be missing from the backup. */
   readonly doubts: readonly string[];
 }
 
@@ -120,7 +122,7 @@ export function listTakenBackups(parts: BackupParts, clusterId: string | null): 
   );
 }
 
-/** Returns a sentence if that fails. The backup itself may have filled the disk, but it is complete. */
+/** Returns a warning if the list cannot be saved. The backup may have filled the disk, but is itself complete. */
 function keepInList(parts: BackupParts, taken: Omit<ListedBackup, 'isThere'>): string {
   try {
     parts.store.putDocument(TAKEN.kind, taken.path, takenBackupSchema.parse(taken));

@@ -1,6 +1,6 @@
 /**
- * Brings a scheduled backup to this computer, and decrypts backups. All other work is then done with a plain file. Those
- * files are in the state folder for an hour, or until the engine ends.
+ * Downloads scheduled backups to this computer and decrypts backups, so that other code handles only plain files. These
+ * files stay in the state directory for an hour, or until the engine exits.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { createReadStream, rmSync } from 'node:fs';
@@ -39,7 +39,7 @@ const KEPT_MS = 3_600_000;
 
 interface Copy {
   readonly place: BackupLocation;
-  /** null: the place was not listed. */
+  /** null: the backup destination was not listed. */
   readonly note: BackupMetadata | null;
 }
 
@@ -57,7 +57,10 @@ export class FetchedBackups {
     rmSync(this.#folder, { recursive: true, force: true });
   }
 
-  /** Returns the path of a file in the clear. Throws FailureError `badBackup`, `identityNeeded`, and those of `openBackupLocation`. */
+  /**
+   * Returns the path of an unencrypted file. Throws FailureError `badBackup`, `identityNeeded`, and the errors of
+   * `openBackupLocation`.
+   */
   async open({ from, login, identity }: FetchRequest): Promise<string> {
     const name = basename(from);
     const isHere = isLocalPath(from);
@@ -73,7 +76,7 @@ export class FetchedBackups {
     });
   }
 
-  /** Gives `work` a private folder. It is deleted at once if that fails, and otherwise after an hour. */
+  /** Gives `work` a private folder, which is deleted immediately if `work` fails, and otherwise after an hour. */
   async inFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
     await mkdir(this.#folder, { recursive: true, mode: 0o700 });
     const folder = await mkdtemp(join(this.#folder, 'b'));
@@ -88,7 +91,7 @@ export class FetchedBackups {
     }
   }
 
-  /** Saves a scheduled backup as it is, also an encrypted one. Throws FailureError `fileExists`, and like `open`. */
+  /** Saves a scheduled backup without decrypting it. Throws FailureError `fileExists`, and the errors of `open`. */
   async save(request: FetchRequest, to: string): Promise<string> {
     await refuseExistingFile(to, false);
     const aside = `${to}.${randomBytes(4).toString('hex')}.part`;
@@ -168,14 +171,14 @@ function named(from: string): ParsedBackupName {
   return backup;
 }
 
-/** How a fetched file differs from its note. null: it does not. */
+/** How a downloaded file differs from its metadata. null: they match. */
 export async function checkFetchedCopy(path: string, note: BackupMetadata): Promise<string | null> {
   const hash = createHash('sha256');
   await pipeline(createReadStream(path), hash);
   return backupCopyMismatch({ fileBytes: (await stat(path)).size, fileSha256: hash.digest('hex') }, note);
 }
 
-/** false for what cannot be read, which `readBackup` then explains. */
+/** Returns false for an unreadable file; `readBackup` reports that error later. */
 async function beginsAsAge(path: string): Promise<boolean> {
   try {
     if (!(await stat(path)).isFile()) return false;

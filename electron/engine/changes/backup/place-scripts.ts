@@ -21,7 +21,7 @@ import { timeoutsMs } from '../../state/failures/limits.ts';
 export const LIST_LIMITS = { patienceMs: timeoutsMs.doubtfulDisk };
 export const READ_LIMITS = { patienceMs: timeoutsMs.script };
 
-/** Exit code of `timeout`. The host ends a listing itself, or each one would leave a process in a mount that hangs. */
+/** Exit code of `timeout`. Listings time out on the host, or each would leave a process stuck on a hung mount. */
 export const FOLDER_HANGS_EXIT_CODE = 124;
 const HANGS_AFTER_SECONDS = 15;
 const MAX_LISTING_SECONDS = 600;
@@ -33,7 +33,7 @@ interface AtPath {
   readonly path: string;
   /** For root: acts as the nodes' user, because NFS often takes root's rights away. */
   readonly asNode: boolean;
-  /** The nodes run as the login, so their links lead to nothing that they could not read themselves. */
+  /** The nodes run as the SSH user, so their symlinks cannot expose files that they could not already read. */
   readonly isHomePlace?: boolean;
 }
 
@@ -102,7 +102,7 @@ const SHOW_ALL = [
   'else for name in $names; do show "$name" bs=256K || exit 1; done; fi',
 ].join('; ');
 
-/** Writes segments to `stdoutTo` as a group of formats/file-stream.ts. Fails at the first unreadable one, after all before it. */
+/** Writes segments to `stdoutTo` as a group of formats/file-stream.ts. Stops at the first unreadable segment. */
 export const streamSegmentFiles: ReadingScript<AtPath & { names: readonly string[] }, void> = {
   name: 'readPieces',
   effect: 'reads',
@@ -149,7 +149,7 @@ export const readBackupFile: ReadingScript<AtPath, void> = {
   read: noOutput,
 };
 
-/** Has the node's program on the host list or read a store. Returns what it has printed. */
+/** Runs the node's program on the host to list or read a backup destination. Returns the program's output. */
 export const backupJob: ReadingScript<{ runtime: string; release: string; job: BackupJob }, string> = {
   name: 'backupJob',
   effect: 'reads',

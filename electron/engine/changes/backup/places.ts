@@ -1,4 +1,4 @@
-/** The places where scheduled backups are: folders on hosts or on this computer, and S3. Each can be listed and read. */
+/** The locations of scheduled backups: folders on hosts or on this computer, and S3. Each can be listed and read. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Writable } from 'node:stream';
@@ -35,18 +35,18 @@ import {
 
 type Copy = ScheduledBackup['copies'][number];
 
-/** `location` is that of the folder or prefix. The calls reject with the reason. */
+/** `location` names the folder or S3 prefix. On failure, the methods reject with the cause. */
 export interface BackupLocation extends Copy {
   /** null: of all clusters. */
   list(clusterId: string | null): Promise<(BackupMetadata | UnreadableBackup)[]>;
   read(name: string, toPath: string, signal?: AbortSignal): Promise<void>;
   /** Without `withSizes`, flaws may go unnoticed. That is faster, and enough for a caller that reads the files. */
   listSegments(clusterId: string, options?: { withSizes: boolean }): Promise<ListedSegment[]>;
-  /** Writes one cluster's pieces into a file, as formats/file-stream.ts says. */
+  /** Writes one cluster's archived segments into a file, as formats/file-stream.ts says. */
   readSegments(names: readonly string[], toPath: string, signal?: AbortSignal): Promise<void>;
 }
 
-/** Rejects with the first error if all fail, and at once with one that no other attempt can avoid. */
+/** Rejects with the first error if all attempts fail, or immediately if an error would affect every attempt. */
 export async function firstThatWorks<T>(attempts: readonly (() => Promise<T>)[]): Promise<T> {
   const errors: unknown[] = [];
   for (const attempt of attempts) {
@@ -89,11 +89,11 @@ interface HostFolder {
   readonly kind: 'host' | 'folder';
   readonly host: StoredHost;
   readonly path: string;
-  /** The place of the nodes that wrote there. null: unknown. */
+  /** The installation mode of the nodes that wrote the backups. null: unknown. */
   readonly place: InstallMode | null;
 }
 
-/** It needs no program of Synod on the host. */
+/** Works without Synod installed on the host. */
 export function folderOnHost(
   parts: Pick<LiveContext, 'port'>,
   { kind, host, path, place }: HostFolder,
@@ -194,7 +194,7 @@ export function destinationLocation(
   };
 }
 
-/** The names of some weeks of pieces are more than a script may print otherwise. */
+/** Streams the output, because several weeks of segment names exceed a script's normal output limit. */
 async function collected(write: (to: Writable) => Promise<unknown>): Promise<string> {
   const chunks: Buffer[] = [];
   await write(
@@ -214,7 +214,7 @@ function withoutProxy(route: RunJob): RunJob {
     route('store' in job && job.store.kind === 's3' ? { ...job, store: { ...job.store, proxy: undefined } } : job, to);
 }
 
-/** The job ends itself if nothing moves, or when this process ends. */
+/** The job exits if it makes no progress, or when this process exits. */
 function here({ resources }: LiveContext): RunJob {
   return async (job, to) => {
     const child = spawn(resources.nodeExecutable, [resources.nodeBundlePath, 'backup'], { windowsHide: true });

@@ -30,7 +30,7 @@ export async function isSavedSnapshot(file: FileHandle): Promise<boolean> {
   return hasBoltHeader(head) || snapshotSlotIn(head) !== null;
 }
 
-/** `onSnapshot` gets the bytes that a node begins with. Throws FailureError `badBackup`. */
+/** `onSnapshot` gets the bytes of a node's initial data. Throws FailureError `badBackup`. */
 export async function readSavedSnapshot(
   file: FileHandle,
   path: string,

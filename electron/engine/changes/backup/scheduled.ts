@@ -41,14 +41,14 @@ export interface ScheduledBackupParts extends LiveContext {
   readonly dutiesOf: (clusterId: string) => Promise<DutiesFile | null>;
 }
 
-/** Its hosts come first. */
+/** Locations on the cluster's hosts come first. */
 export async function backupLocationsOf(
   parts: ScheduledBackupParts,
   cluster: StoredCluster,
 ): Promise<BackupLocation[]> {
   const { clusterId, place } = cluster;
   const members = parts.store.listMembers(clusterId);
-  // After a recovery, they may have the only copies of the last backups before it.
+  // After a recovery, former members may have the only copies of the last backups taken before it.
   const formers = parts.store.listLeaving(clusterId).filter(({ former }) => former);
   const own = [...members, ...formers].map(({ nodeId, dataFolder, hostId }) => {
     const host = parts.hosts.get(hostId);
@@ -98,7 +98,7 @@ export function openBackupLocation(
 export interface BackupListing {
   readonly place: BackupLocation;
   readonly notes: readonly BackupMetadata[];
-  /** Why it could not be read. */
+  /** Why the location could not be read. */
   readonly reason: string | null;
   readonly lack?: MissingSetting | undefined;
   readonly unread?: readonly UnreadableBackup[];
@@ -125,7 +125,7 @@ export function listEachLocation(
   );
 }
 
-/** Adds the pieces that may continue the stores' backups. Those that cannot be listed count as unread. */
+/** Adds the archived segments that may follow each destination's backups. A failed listing counts as unread. */
 export async function withSegments(listings: readonly BackupListing[]): Promise<BackupListing[]> {
   const stores = listings.filter(({ place, reason }) => place.kind !== 'host' && reason === null);
   const continued = stores.flatMap(({ notes }) => notes).filter(({ slot }) => slot !== undefined);

@@ -1,4 +1,4 @@
-/** What mends a store that cannot be used. Pure. */
+/** Advice for fixing an unusable backup destination. Pure. */
 import type { MissingSetting } from '../../../../cluster-node/shared/contract/services/backup-jobs.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 
@@ -15,7 +15,7 @@ const remedies: Readonly<Record<MissingSetting, readonly [Remedy['kind'], string
   proxy: ['setProxy', "Check the cluster's proxy, its credentials and its exceptions, then try again."],
 };
 
-/** Fields of a failure. `cluster`: whose settings lack it; without one, the request does. */
+/** Returns a failure's fields. `cluster`: the cluster that lacks the setting. Without it, the request lacks it. */
 export function missingSettingAdvice(lack: MissingSetting | undefined, cluster?: string) {
   if (lack === undefined) return undefined;
   const [kind, nextStep] = remedies[lack];

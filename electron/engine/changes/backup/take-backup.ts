@@ -27,7 +27,7 @@ export interface BackupRequest {
   readonly path: string;
   /** Replace an existing file. */
   readonly force: boolean;
-  /** Only what the node knows, without asking a majority. */
+  /** Back up the node's local data, without confirming with a majority that it is current. */
   readonly isKnownOnly?: boolean;
   /** Public keys of age. */
   readonly recipients?: readonly string[];
@@ -99,7 +99,7 @@ async function takeFrom(
 
 export type BackupFile = Pick<BackupRequest, 'cluster' | 'path' | 'force' | 'recipients' | 'nowUnixMs'>;
 
-/** `fill` adds the snapshot, and says what it is. The file appears whole or not at all. */
+/** `fill` writes the snapshot and returns its description. The file is created atomically. */
 export async function writeBackup(
   { cluster, path, force, recipients = [], nowUnixMs }: BackupFile,
   fill: (
@@ -156,7 +156,7 @@ async function receive(
     }
     slot ??= snapshotSlotIn(blob);
     if (slot === null) throw new Error('its data does not begin like a snapshot');
-    // The size comes with the second piece.
+    // The size comes with the second chunk.
     if (beginning.length < 2) {
       beginning.push(blob);
       aboutBytes = snapshotSizeIn(Buffer.concat(beginning));

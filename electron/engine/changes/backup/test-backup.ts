@@ -14,7 +14,7 @@ import { missingSettingAdvice } from './store-advice.ts';
 
 const ASK_AGAIN_MS = 3000;
 
-/** A follower, if one can. Throws FailureError `backupFailed`. */
+/** Prefers a follower. Throws FailureError `backupFailed`. */
 export function chooseBackupTester({ cluster, members, working, leader, quorumSize }: ClusterStatus): MemberStatus {
   const { name, settings, duties } = cluster;
   const leads = (memberSlot: number) => Number(memberSlot === leader?.memberSlot);
@@ -46,7 +46,7 @@ export function chooseBackupTester({ cluster, members, working, leader, quorumSi
       nextStep: 'Bring back the nodes that are not working.',
       remedies: [{ kind: 'showStatus', cluster: name }],
     });
-  // A node with earlier settings might not encrypt, or not send to the store.
+  // A node with outdated settings might not encrypt the backup, or not upload it to the backup destination.
   const member = able.find(({ sample }) => (sample?.dutiesRevision ?? 0) >= (duties?.revision ?? 0));
   if (member !== undefined) return member;
   throw new FailureError({

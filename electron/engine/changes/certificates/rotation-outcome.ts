@@ -36,7 +36,7 @@ interface Done extends ClusterStepContext, RotationProgress {
   readonly before: KeysCondition;
 }
 
-/** A sample that was taken during a start that failed still says "running", so it does not decide alone. */
+/** A sample taken during a failed start still reports "running", so the sample alone is not enough. */
 function runningNodes({ parts, cluster }: ClusterStepContext, { hosts }: RotationProgress): NodeOnHost[] {
   const status = parts.nodes.status(cluster.clusterId);
   return reachedRecipients(hosts).filter(

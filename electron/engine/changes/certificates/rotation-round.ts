@@ -1,6 +1,6 @@
 /**
- * One round of a replacement of certificates. `next-round.ts` decides which, and `key-rotation.ts` describes its phases.
- * If one fails, the next run continues it, because nodes in successive phases work together.
+ * One round of a certificate rotation. `next-round.ts` selects the round, and `key-rotation.ts` describes its phases.
+ * If a phase fails, the next run resumes it, because nodes in successive phases can communicate.
  */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
@@ -24,7 +24,7 @@ import type { ClusterStep, ClusterStepContext, ProvisioningParts } from '../inst
 import type { Change } from '../runner/change.ts';
 import { mapStepErrors, withPartialProgress } from '../runner/outcomes.ts';
 
-/** `keptFormer`: the nodes trust this console's authority beside one whose key is not here. */
+/** `keptFormer`: the nodes trust this console's CA and another CA whose key this console lacks. */
 type Ending = 'renewed' | 'replaced' | 'paused' | 'keptFormer';
 
 /** What the steps of one replacement have found and done so far. */
@@ -32,7 +32,7 @@ export interface RotationProgress {
   readonly hosts: CertificateHosts;
   /** Paths of the clients' certificates that were replaced. */
   readonly renewed: Set<string>;
-  /** The intermediate that was asked for. null: none. Missing: it stays. */
+  /** The requested intermediate CA. null: none. Omitted: keep the current intermediate. */
   issuer?: IntermediateIssuer | null;
   /** How the last round has ended. */
   ending: Ending;
@@ -54,9 +54,9 @@ interface Course extends RotationProgress {
   readonly order: RoundOrder;
   readonly round: RotationRound;
   readonly isExpired: boolean;
-  /** It is to end in the pause. */
+  /** The round should end with the rotation paused. */
   readonly hold: boolean;
-  /** The phase in which it continues an earlier run. */
+  /** The phase in which the round resumes an earlier run. */
   readonly resumedIn: RotationPhase | undefined;
 }
 
@@ -78,7 +78,7 @@ const lines: Readonly<Record<HostPhase, string>> = {
   forgetOld: 'make the nodes trust only the new CA',
 };
 
-/** Runs only inside `rotation`, which has judged conflicts and unfinished orders. */
+/** Runs only inside `rotationChange`, which has already checked for conflicts and unfinished changes. */
 export const rotationRound: Change<RoundOrder, Facts, ProvisioningParts> = {
   name: 'rotationRound',
   observe: async ({ store, keysOf }, { clusterId, progress }) => ({
@@ -88,7 +88,7 @@ export const rotationRound: Change<RoundOrder, Facts, ProvisioningParts> = {
   plan(order, { cluster, keys }) {
     const round = nextRotationRound(keys, order.wanted);
     const resumed = round === 'continue' ? keys.rotation : null;
-    // A pause is for clients of the old authority. If the nodes' certificates have expired, it renews them.
+    // A pause keeps clients of the old CA working. It renews the nodes' certificates if they have expired.
     const canHold = keys.validAuthority !== null && !order.wanted.finish && round !== 'keepFormer';
     const hold = canHold && (order.hold || (resumed?.hold === true && resumed.phase === 'trustBoth'));
     const course = { ...order.progress, order, round, hold, isExpired: keys.isExpired, resumedIn: resumed?.phase };
@@ -107,7 +107,7 @@ export const rotationRound: Change<RoundOrder, Facts, ProvisioningParts> = {
 function stepsOf(course: Course): { steps: ClusterStep[]; ending: Ending } {
   const { round, hold, resumedIn, hosts } = course;
   if (round === 'keepFormer') {
-    // Hosts that are dead must not hold this up, because a recovery needs the key.
+    // Dead hosts must not block this step, because a recovery needs the CA key.
     const applies = (work: ClusterStepContext) => workingLeftOut(work, hosts).length > 0;
     const steps = [...install(course, 'trustBoth'), { ...needMajority(course, 'trustBoth'), applies }];
     return { steps: [...steps, renewClients(course, NEW_FILES)], ending: 'keptFormer' };
@@ -131,7 +131,7 @@ function stepsIn(course: Course, phase: RotationPhase): ClusterStep[] {
       return [...install(course, phase), ...(needsMost ? [needMajority(course, phase)] : [])];
     }
     case 'handOut':
-      // A pause that is asked for again brings the files to hosts that were left out.
+      // Requesting the pause again delivers the files to hosts that were skipped.
       return [
         ...(hold && resumedIn === phase ? install(course, phase) : []),
         renewClients(course, resumedIn === phase ? [] : NEW_FILES),
@@ -149,7 +149,7 @@ function stepsIn(course: Course, phase: RotationPhase): ClusterStep[] {
   }
 }
 
-/** A step on the keys of this computer. They decide what hosts get, so it needs the lock too. */
+/** A step that changes the keys on this computer. They determine the hosts' files, so the step needs the lock too. */
 function onKeys(title: string, run: (keys: ClusterKeys, work: ClusterStepContext) => Promise<unknown>): ClusterStep {
   return { title, risk: 'changesHost', run: (work) => run(work.parts.keysOf(work.cluster.clusterId), work) };
 }
@@ -180,7 +180,7 @@ function recordAuthority(phase: HostPhase): ClusterStep {
 function install(course: Course, phase: HostPhase): ClusterStep[] {
   const { hosts, hold, isExpired } = course;
   const stage = stages[phase];
-  // While the nodes show expired ones, those stay on record: the next run must know that no client is served.
+  // Expired certificates stay on record while nodes present them: the next run must know that clients fail.
   const renews = hold ? 'due' : !isExpired || phase === 'renew' ? 'invalid' : 'none';
   const note = onKeys(`${stage}: note the nodes that were left out`, (keys) =>
     keys.noteLeftOut([...hosts.leftOut.keys()].map(({ member }) => member.nodeId)),
@@ -193,7 +193,7 @@ function install(course: Course, phase: HostPhase): ClusterStep[] {
 function settle({ hosts, round }: Course): ClusterStep {
   return onKeys('Replace the old certificates with the new certificates', async (keys, { claim }) => {
     const members = hosts.all.map(({ member }) => member);
-    // Nodes that were left out get theirs from a later run or an apply.
+    // Skipped nodes get their certificates from a later run or an apply.
     for (const member of members) await keys.ofNode(member, 'invalid');
     if (round !== 'renew') await claim.recordProgress();
     await keys.rotation.settle(members.map(({ nodeId }) => nodeId));
@@ -209,14 +209,14 @@ function renewClients({ order, renewed }: Course, says: readonly string[]): Clus
   return { ...step, says };
 }
 
-/** What the nodes that were reached have got from a phase, and what follows if they are too few. */
+/** For each phase: what the reachable nodes have received, and the consequence if too few were reached. */
 const ifTooFew = {
   trustBoth: 'trust the new CA, so clients must keep their files',
   renew: 'have certificates from the new CA, so both CAs stay trusted',
   forgetOld: 'have dropped the old CA, so the other nodes still admit its clients',
 } as const;
 
-/** Hosts can go away at any time. Without most of them, the next phase would split the cluster or be in name only. */
+/** Hosts can fail at any time. Without a majority, the next phase would split the cluster or have no real effect. */
 function needMajority(course: Course, phase: keyof typeof ifTooFew): ClusterStep {
   const { all, leftOut } = course.hosts;
   const run = () => {
@@ -238,7 +238,7 @@ function workingLeftOut({ parts, cluster }: ClusterStepContext, { leftOut }: Fil
   );
 }
 
-/** A node that is left out but still works with the others would be refused in this phase. */
+/** Refuses a phase in which the other nodes would reject a skipped node that still works with them. */
 function refuseToCutOff(course: Course, phase: HostPhase): ClusterStep {
   const run = (work: ClusterStepContext) => {
     for (const [{ member, host }, error] of workingLeftOut(work, course.hosts)) {
@@ -251,7 +251,7 @@ function refuseToCutOff(course: Course, phase: HostPhase): ClusterStep {
   return inStage(course, phase, { title: `${stages[phase]}: check that no node is cut off`, risk: 'none', run });
 }
 
-/** A failure of the step names the stage, and the order that continues it. */
+/** Adds the stage, and the request that resumes it, to the step's failure. */
 function inStage({ hold, order }: Course, phase: HostPhase, step: ClusterStep): ClusterStep {
   return mapStepErrors(step, (error, { cluster, run }) => {
     const nextAction = advice('Then replace the certificates again, which continues where it stopped.', {

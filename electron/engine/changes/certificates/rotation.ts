@@ -1,6 +1,7 @@
 /**
- * Replaces a cluster's certificates, in whatever state it is. This change checks the order and completes the keys on this
- * computer. Then it runs one or two rounds (`rotation-round.ts`), each planned from the keys as they are by then.
+ * Replaces a cluster's certificates, in whatever state it is. This change validates the request and completes the keys
+ * on this computer. Then it runs one or two rounds (`rotation-round.ts`), each planned from the keys as they are by
+ * then.
  */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
@@ -43,7 +44,7 @@ export interface RotationFacts extends NodeFacts {
   readonly needsRepair: boolean;
   /** Names of the nodes that are known to load certificates only at their start. */
   readonly earlier?: readonly string[];
-  /** The intermediate that signs afterwards, or why it cannot. */
+  /** The intermediate CA that signs after the rotation, or the reason why it cannot sign. */
   readonly next?: IntermediateIssuer | FailureError | null;
 }
 
@@ -54,7 +55,7 @@ export interface RotationFacts extends NodeFacts {
 export const rotationChange: Change<Order, RotationFacts, ProvisioningParts> = {
   name: 'rotation',
   planLater: {
-    // A console that is behind must hear that before any refusal, because it judges by outdated keys.
+    // Report an outdated console before any other refusal, because the other checks would use outdated keys.
     outline: async (parts, order) => ({
       ...rotationChange.plan(order, await rotationChange.observe(parts, order)),
       refusals: [],
@@ -178,7 +179,7 @@ function rounds(
   progress: RotationProgress,
 ): ClusterStep[] {
   const { hasKey } = keys;
-  // In place of a lost key, this console's authority is the new one.
+  // When a lost CA key is being replaced, this console's CA is already the new CA.
   const wanted = { authority: order.authority && hasKey, finish: order.finish ?? false };
   const round = { ...order, wanted, progress };
   const first: ClusterStep = {
@@ -212,7 +213,7 @@ function afterLostKey({ finish }: Order): string[] {
   ];
 }
 
-/** Another console might make another authority with the other hosts. That risk is only taken if there is no other way. */
+/** Another console could create a second CA on the other hosts. That risk is accepted only as a last resort. */
 const refuseMinority = (hosts: FileRecipients): ClusterStep => ({
   title: 'Check that most hosts respond',
   risk: 'none',
@@ -229,8 +230,8 @@ const refuseMinority = (hosts: FileRecipients): ClusterStep => ({
 });
 
 /**
- * Clients of a lost authority work only while the nodes show its certificates, which cannot be issued again. So those
- * that the adoption could not read are read now.
+ * Clients of a lost CA work only while the nodes present its certificates, which cannot be reissued. So this step
+ * fetches the certificates that the adoption could not read.
  */
 const fetchNodeKeys = (hosts: FileRecipients): ClusterStep => ({
   title: "Fetch the nodes' certificates",
@@ -264,8 +265,8 @@ interface Asked {
 }
 
 /**
- * Which intermediate signs after a replacement of certificates, and whether the order can bring it.
- * null: the cluster's own authority. Changes nothing. Throws FailureError `notFound`, `badCaError`, `caCannotSign`, `refused`.
+ * Returns the intermediate CA that signs after a rotation, and checks that the request can install it. null: the
+ * cluster's own CA. Changes nothing. Throws FailureError `notFound`, `badCaError`, `caCannotSign`, `refused`.
  */
 async function nextIssuer(
   { parts, cluster }: { parts: ClusterContext; cluster: StoredCluster },
@@ -279,7 +280,7 @@ async function nextIssuer(
   const hasExpired = present !== null && chainExpiry(present) <= nowUnixMs;
   if (!isSameRoot(present, wanted)) refuseOtherRoot(cluster.name, { ...asked, hasExpired });
   if (wanted === null) return null;
-  // An earlier release may have imported it. One that is in use already must stay renewable.
+  // An earlier release may have imported the intermediate. If it is already in use, renewals must still work.
   if (wanted.chain.join() !== present?.chain.join()) checkGoCompatibility(wanted.chain);
   // The cluster's own authority can be replaced without the intermediate's key. The nodes then keep what it has signed.
   const isKept = wanted.key === null && !hasExpired && (asked.round !== 'renew' || asked.order.authority);
@@ -309,7 +310,7 @@ function refuseOtherRoot(cluster: string, { order, round, hasKey, hasExpired }: 
   });
 }
 
-/** Under the same root, or in place of an expired one, it signs at once. Otherwise it comes with the new authority. */
+/** The intermediate signs immediately if it has the same root or replaces an expired CA; otherwise with the new CA. */
 async function installIssuer({ parts, cluster }: ClusterStepContext, issuer: IntermediateIssuer | null): Promise<void> {
   const { store, keysOf, clock } = parts;
   const stored = store.cluster(cluster.clusterId);

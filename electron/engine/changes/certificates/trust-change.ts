@@ -1,6 +1,6 @@
 /**
- * Changes which clients a cluster admits: further authorities, and revoked certificates. The change is wanted state, so
- * an apply brings it to hosts that were left out. Nodes also tell each other what is revoked.
+ * Changes which clients a cluster accepts: additional CAs and revoked certificates. This is desired state, so a later
+ * apply delivers it to skipped hosts. Nodes also exchange revocations with each other.
  */
 
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
@@ -143,7 +143,7 @@ async function meaningOf(parts: ClusterContext, cluster: StoredCluster, change: 
   return planTrust(change, { cluster: cluster.name, needsUpgrade, before, authorities, issued, nowUnixMs });
 }
 
-/** Starts from the store again, because an adoption since the plan may have brought revocations that must stay. */
+/** Rereads the store, because an adoption since the plan may have added revocations that must be kept. */
 async function storeTrust(
   { parts, cluster: { clusterId }, claim }: ClusterStepContext,
   change: TrustChange,

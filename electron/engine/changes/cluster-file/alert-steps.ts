@@ -1,4 +1,4 @@
-/** The section `alerts` of a cluster file: the step that brings a cluster to it, and the entries for a cluster. */
+/** The `alerts` section of a cluster file: plans the step that applies it, and exports it from a cluster. */
 import type * as z from 'zod';
 import {
   type Receiver,
@@ -43,7 +43,7 @@ export async function alertSteps(parts: FilePlanContext, given: FileSectionInput
   if (file.alerts === undefined) return [];
   const now = given.cluster && (await storedDuties(parts, given.cluster.clusterId));
   const { receivers: present = [], afterMs = DEFAULT_ALERT_AFTER_MS, consoleUrl } = now?.duties.alerts ?? {};
-  // Lines that were lost must not switch the alerts off.
+  // Accidentally deleted lines must not disable alerts.
   if (file.alerts.receivers === undefined && present.length > 0)
     refuse(
       ['alerts'],

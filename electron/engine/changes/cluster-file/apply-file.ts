@@ -1,6 +1,6 @@
 /**
- * Brings a cluster to its file, by other changes under one lock. Each of them can be continued, so nothing is stored
- * here: the next plan starts from whatever was reached.
+ * Applies a cluster file by running other changes under one lock. Each of those changes can be resumed, so nothing is
+ * stored here: the next plan starts from the state that was reached.
  */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ApplyFileRequest, ClusterFilePlan } from '../../../contract/cluster-files.ts';
@@ -71,7 +71,7 @@ function whyNotAgreed(plan: ClusterFilePlan, order: ApplyFileRequest): FailureEr
   return null;
 }
 
-/** Adds the step's operations to `done`. `isLast`: no later step finishes hosts that this one leaves out. */
+/** Adds the step's operations to `done`. `isLast`: no later step finishes hosts that this step skips. */
 function rowOf(
   step: FilePlanStep,
   { number, isLast, done }: { number: number; isLast: boolean; done: Operation[] },
@@ -103,7 +103,7 @@ function failUnlessDone(
   throw new FailureError(failure ?? { kind: 'unknownOutcome', message, nextStep: 'Apply the file again.' });
 }
 
-/** A step may leave hosts to a later one, but only an apply to that cluster finishes them. */
+/** A step may leave hosts to a later step, but only an apply to the same cluster completes them. */
 function failIfHostsAreLeft({ store }: ClusterFileParts, done: readonly Operation[]): void {
   for (const { clusterId, failure } of done.toReversed()) {
     const isUnfinished = clusterId !== null && store.getCluster(clusterId)?.lifecycle === 'incomplete';

@@ -20,7 +20,7 @@ import type { FileSectionInput } from './alert-steps.ts';
 import { beginSubChange, clusterIdOf, type FilePlanContext, type FilePlanStep } from './parts.ts';
 import type { ParsedClusterFile } from './read-file.ts';
 
-/** They follow the steps that make the cluster. Throws FailureError `badClusterFile`. */
+/** These steps run after the steps that create the cluster. Throws FailureError `badClusterFile`. */
 export async function backupSteps(parts: FilePlanContext, given: FileSectionInput): Promise<FilePlanStep[]> {
   const { read, cluster } = given;
   const { name, place } = read.file;
@@ -45,7 +45,7 @@ export async function backupSteps(parts: FilePlanContext, given: FileSectionInpu
   return [configure];
 }
 
-/** A line that was lost must not switch a protection off. */
+/** An accidentally deleted line must not disable a protection. */
 function refuseLostLines(
   { file: { backups }, refuse }: ParsedClusterFile,
   { keep = DEFAULT_RETENTION, recipients, store }: BackupSettings = {},

@@ -31,7 +31,7 @@ export async function clientCasOf(
   { files, cluster }: { files: ReferencedFiles; cluster: StoredCluster | null },
 ): Promise<string[]> {
   const all = (file['client-cas'] ?? []).map(async (written, at) => {
-    // One that the cluster has may have expired since.
+    // A CA that the cluster already trusts may have expired since it was added.
     const present = cluster?.trust?.clientCas.find((one) => one.trim() === written);
     if (present !== undefined) return [present];
     const text = (await files.certificates(['client-cas', at], written)) ?? '';
@@ -49,7 +49,7 @@ interface Request {
   readonly clientCas: readonly string[];
 }
 
-/** For a new cluster there are none, but an intermediate that this console lacks is refused. Throws FailureError `badCaError`. */
+/** A new cluster needs no steps, but an unknown intermediate CA is still refused. Throws FailureError `badCaError`. */
 export async function caSteps(
   { calls, keysOf, cas, clock }: FilePlanContext,
   { file, hosts, cluster, clientCas }: Request,
@@ -96,7 +96,7 @@ export async function caSteps(
     const text = `"ca" cannot change while the CA of ${name} is being replaced. Finish the replacement first.`;
     return { steps: [], ...objectionFields([advice(text, { kind: 'finishAuthority', cluster: name })], []) };
   }
-  // This step comes last, so it must not be the first to find out.
+  // This step runs last, so check the intermediate now, before other steps change anything.
   if (issuer !== null) checkGoCompatibility(issuer.chain);
   const members = hosts.map(({ login }) => nodeAddressesOf(login));
   const refusals = await signingRefusals(issuer, {

@@ -16,8 +16,8 @@ import type { ParsedClusterFile } from './read-file.ts';
 export interface FileHost {
   readonly entry: HostEntry;
   /**
-   * What the entry leaves out of the login is as in the fleet, or for a new host as in the SSH configuration. Labels and
-   * further addresses stay only if the entry has no address: otherwise it describes the host.
+   * Omitted login fields come from the fleet, or for a new host from the SSH configuration. Stored labels and extra
+   * addresses are kept only if the entry has no address; an entry with an address describes the host completely.
    */
   readonly login: HostAddress;
   /** null: it is not in the fleet. */
@@ -59,7 +59,7 @@ export function withNodeAddress({ store }: FilePlanContext, host: StoredHost): S
   return other === undefined ? host : { ...host, peerAddress: other.address };
 }
 
-/** null: it is relative, and the file's folder is not known. */
+/** null: the path is relative, and the file's folder is not known. */
 export function resolveFilePath(
   { world }: Pick<FilePlanContext, 'world'>,
   written: string,
@@ -99,9 +99,9 @@ function loginOf(entry: HostEntry, auth: HostAuth | undefined, before: HostAddre
 export async function addFileHosts(parts: FilePlanContext, wanted: readonly FileHost[]): Promise<HostView[]> {
   const { calls, hosts } = parts;
   const waiting: HostView[] = [];
-  // One by one, because they may share a jump host whose key is trusted on the way.
+  // Sequentially, because the hosts may share a jump host whose key becomes trusted during the first login.
   for (const { entry, login, stored } of wanted) {
-    // It has never been logged in to, or its key was forgotten.
+    // The console has never logged in to the host, or has forgotten its host key.
     const isOpen = stored === null || stored.facts === null || isKeyUnknown(parts, stored);
     if (!isOpen || (stored !== null && hasOtherLogin(stored, login))) continue;
     const { hostId } = stored ?? (await calls.hosts.add(login));
@@ -119,7 +119,7 @@ export async function addFileHosts(parts: FilePlanContext, wanted: readonly File
   return waiting;
 }
 
-/** An entry that gives no way to its host may be a misspelt name of the fleet. */
+/** An entry without an address or alias may be a misspelt name of a host in the fleet. */
 function ofNewHost({ name, address, alias }: HostEntry, failure: Failure): Failure {
   if (failure.kind !== 'unreachable' || (address ?? alias) !== undefined) return failure;
   return {
@@ -145,7 +145,7 @@ export function hasOtherLogin(stored: HostAddress, login: HostAddress): boolean 
   return loginFields.some((field) => !isDeepStrictEqual(stored[field], login[field]));
 }
 
-/** It can be examined for a node now: the fleet has its login, its key and its addresses as the file says. */
+/** True if the host can be inspected now: its login, key and addresses in the fleet match the file. */
 export function isHostReady(parts: FilePlanContext, { stored, login }: FileHost): boolean {
   return (
     stored !== null &&

@@ -14,7 +14,7 @@ export interface PresentNode extends WantedNode, Pick<StoredMember, 'nodeId' | '
   readonly standing: 'voter' | 'learner' | 'outside' | 'removed' | 'former';
   readonly works: boolean;
   readonly isReachable: boolean;
-  /** Where an unfinished move takes its data. */
+  /** The target of an unfinished move of the node's data. */
   readonly moving: { readonly to: string | null } | null;
 }
 
@@ -26,7 +26,7 @@ export type NodeChange =
 
 /**
  * `present`: oldest first. Nodes that do not work leave first and working ones last, so that the cluster tolerates as
- * many failures as it can on the way. `left`: nodes outside the cluster whose files stay on their hosts.
+ * many failures as possible throughout. `left`: nodes outside the cluster whose files stay on their hosts.
  */
 export function memberChanges(
   present: readonly PresentNode[],
@@ -56,9 +56,9 @@ export function memberChanges(
 }
 
 interface OnHost {
-  /** Gives the cluster back a voter that it lacks. */
+  /** Changes that restore a missing voter. */
   readonly first: NodeChange[];
-  /** A node has to join on this host. One that has begun has its turn first. */
+  /** A node must join on this host. A node that has already begun to join goes first. */
   readonly arrival?: { readonly coming: WantedNode; readonly rank: number };
   readonly later: NodeChange[];
 }

@@ -15,7 +15,7 @@ export interface ReferencedFiles {
   secret(at: YamlPath, written: string | undefined, goesTo: string): Promise<string | undefined>;
   /** As PEM. `written` is a path, or PEM itself. */
   certificates(at: YamlPath, written: string | undefined): Promise<string | undefined>;
-  /** Those that `secret` has read so far. */
+  /** The files that `secret` has read so far. */
   readonly secretFiles: SecretFile[];
 }
 

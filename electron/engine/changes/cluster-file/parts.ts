@@ -1,4 +1,4 @@
-/** What plans of a cluster file are made with, and of. */
+/** The dependencies and the types of a cluster file's plan. */
 import type { ContractRouterClient } from '@orpc/contract';
 import type { ClusterFileStep } from '../../../contract/cluster-files.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
@@ -48,13 +48,13 @@ export interface PlanObjections {
   readonly remedies?: readonly Remedy[] | undefined;
 }
 
-/** One change on the way to the file's state. */
+/** One of the changes that bring a cluster to the file's state. */
 export interface FilePlanStep extends Partial<ClusterFileStep>, PlanObjections {
   readonly title: string;
-  /** Name of the node that it deletes. */
+  /** Name of the node that the step deletes. */
   readonly deletes?: string;
   readonly downgrade?: Downgrade | undefined;
-  /** It changes only duties, so it finishes nothing that an earlier step has left. */
+  /** The step changes only duties, so it does not complete hosts that an earlier step skipped. */
   readonly isDuty?: boolean;
   /** Makes the change, and returns the operations that it has started. */
   readonly begin: (work: FileApplyContext) => Promise<readonly Operation[]>;
@@ -64,6 +64,6 @@ export interface FilePlanSteps {
   readonly steps: readonly FilePlanStep[];
   /** null: the hosts were not examined, or need no change. */
   readonly onHosts: ClusterPlan | null;
-  /** Beside those of the steps. */
+  /** Objections in addition to the steps' own objections. */
   readonly objections: readonly PlanObjections[];
 }

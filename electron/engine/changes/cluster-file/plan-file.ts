@@ -1,4 +1,4 @@
-/** Plans the way from the present state, whichever it is, to what a file says. Changes nothing. */
+/** Plans the steps from any current state to the state that a cluster file describes. Changes nothing. */
 
 import { type ClusterFile, entryOfSetting } from '../../../contract/cluster-file-format.ts';
 import type { ClusterFilePlan, ClusterFileInput } from '../../../contract/cluster-files.ts';
@@ -26,7 +26,7 @@ export interface ClusterFileFacts
     Pick<ClusterFilePlan, 'newHosts' | 'survival' | 'secretFiles'> {
   readonly file: ClusterFile;
   readonly clientCas: readonly string[];
-  /** null: it does not exist yet. */
+  /** null: the cluster does not exist yet. */
   readonly cluster: StoredCluster | null;
 }
 
@@ -78,7 +78,7 @@ export async function observeFile(parts: FilePlanContext, given: ClusterFileInpu
   return { file, clientCas, secretFiles, cluster, newHosts, steps, onHosts: ofCluster.onHosts, survival, objections };
 }
 
-/** Recording ends the way back to earlier releases, so a file that does not name it must not begin it. */
+/** Recording changes prevents a downgrade, so a file that omits the setting must not enable it. */
 function withPresentRecording({ file, has }: ParsedClusterFile, cluster: StoredCluster | null): ClusterFile {
   if (cluster === null || has(['settings', entryOfSetting('recordChanges')])) return file;
   const settings = changedSettings(file.settings.settings, { recordChanges: cluster.settings?.recordChanges ?? null });
@@ -97,7 +97,7 @@ export function showPlan(facts: ClusterFileFacts): ClusterFilePlan {
     stopsWrites: steps.some(({ stopsWrites }) => stopsWrites),
     ...(downgrade && { downgrade }),
   };
-  // The plan of a new cluster has ids and free ports that are drawn anew.
+  // Each plan for a new cluster generates new ids and picks free ports again.
   const agreed = {
     ...shown,
     file,

@@ -85,7 +85,7 @@ export async function existingClusterSteps(parts: FilePlanContext, desired: Desi
       ? [apply(title), ...members.steps, apply('Apply the remaining changes to the hosts')]
       : [...members.steps, ...(isNeeded ? [apply(title)] : [])];
 
-  // What stands in the way of an apply does not hold up the changes that need none.
+  // An obstacle to an apply does not block the changes that need no apply.
   const mayWait = !isNeeded && !needsStart && (members.steps.length > 0 || isRelabelled);
   const wanted = withPendingSettings(cluster, file.settings);
   const others: PlanObjections[] = [
@@ -116,7 +116,7 @@ function unchangeable(
   const refusals = file.place === place ? [] : [advice(otherPlace, { kind: 'restoreBackup' })];
   const [[node, second], [host, other]] = [store.listMembers(clusterId), hosts];
   if (node === undefined || host?.stored?.hostId !== node.hostId || second || other) return refusals;
-  // Other ports need a new node, which would have nobody to get the data from.
+  // Changing ports requires a new node, which would have no peer to copy the data from.
   const wanted = wantedNode(file, host);
   const ports = [
     ['peer-port', node.peerPort, wanted.peerPort],
@@ -149,7 +149,7 @@ async function heard({ nodes, hosts, store }: FilePlanContext, cluster: StoredCl
   return nodes.status(clusterId);
 }
 
-/** The plan of the hosts with the file's settings. null: it would object to what earlier steps clear away. */
+/** The hosts' plan with the file's settings. null: the plan would object to problems that earlier steps resolve. */
 async function inspectHosts(
   parts: FilePlanContext,
   { file, hosts: wanted, cluster }: DesiredCluster,

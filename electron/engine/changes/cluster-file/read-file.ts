@@ -56,14 +56,14 @@ export function readClusterFile(text: string, source: string): ParsedClusterFile
 const idOf = (path: YamlPath): string => JSON.stringify(path);
 export const formatYamlPath = (path: YamlPath): string => `"${path.findLast((part) => typeof part === 'string')}"`;
 
-/** For a choice of forms, the issues of the form that was written. */
+/** For a union schema, returns the issues of the variant that the file uses. */
 function causesOf(issue: z.core.$ZodIssue): { path: YamlPath; message: string }[] {
   if (issue.code !== 'invalid_union') return [issue];
   const meant = issue.errors.find(([first]) => first?.code !== 'invalid_type' || first.path.length > 0);
   return meant?.flatMap(causesOf).map(({ path, message }) => ({ path: [...issue.path, ...path], message })) ?? [issue];
 }
 
-/** The node in the form that the schema asks for. Scalars count as they were written: `off` and `007` are texts. */
+/** Converts a YAML node to the schema's type. Scalars are taken literally: `off` and `007` are strings. */
 function valueOf(node: Node | null, schema: Schema, path: YamlPath, reading: Reading): unknown {
   const forms = schema.anyOf ?? [schema];
   const formOf = (...types: string[]) =>

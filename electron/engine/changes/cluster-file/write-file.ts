@@ -1,4 +1,4 @@
-/** Writes a cluster's wanted state as a file, from which a console without its hosts can create it again. */
+/** Writes a cluster's desired state as a file, from which a console without its hosts can create it again. */
 import { normalize, sep } from 'node:path';
 import { Document } from 'yaml';
 import type * as z from 'zod';
@@ -22,7 +22,7 @@ type NodeEntries = Pick<HostEntry, 'peer-port' | 'client-port' | 'data-dir'>;
 /** Throws FailureError `notFound`. */
 export async function exportClusterFile(parts: FilePlanContext, clusterId: string): Promise<string> {
   const cluster = parts.store.cluster(clusterId);
-  // While a node is replaced on its own host, the later one counts.
+  // While a node is replaced on its own host, the newer node counts.
   const members = [...new Map(parts.store.listMembers(clusterId).map((member) => [member.hostId, member])).values()];
   const nodes = members.map(nodeEntries);
   const isShared = ([key, value]: [string, unknown]) =>
@@ -34,7 +34,7 @@ export async function exportClusterFile(parts: FilePlanContext, clusterId: strin
     ...those(nodeEntries(member), false),
   }));
   const entries = settingEntriesOf(cluster);
-  // A cluster that does not record may go back to 0.3.0, which would refuse this entry.
+  // A cluster that does not record changes may be downgraded to 0.3.0, which would reject this entry.
   if (!cluster.settings?.recordChanges) entries.delete(entryOfSetting('recordChanges'));
   const settings = [...entries].map(([name, text]) => [name, /^\d+$/.test(text) ? Number(text) : text]);
   const { ca, clientCas } = await parts.calls.cas.ofCluster({ clusterId });
@@ -70,7 +70,7 @@ function fromHome(path: string, home: string): string {
 async function hostEntry({ hosts, world }: FilePlanContext, host: StoredHost): Promise<HostEntry> {
   const { name, address, port, user, auth, alias, via, transport } = host;
   const [fingerprint] = fingerprintsOf((await hosts.targets.knownKeys(host)).lines);
-  // The file is useful without them, too.
+  // The file is still useful without the jump hosts' keys.
   const jumps = (await hosts.targets.knownJumpKeys(host).catch(() => [])).map(fingerprintsOf);
   return {
     name,

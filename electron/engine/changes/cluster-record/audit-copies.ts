@@ -36,12 +36,12 @@ const objectSchema = z.record(z.string(), z.unknown());
 
 const copySchema = z.object({
   state: auditLogStateSchema,
-  /** The `idOf` each of its lines. */
+  /** The `idOf` value of each line in the host's log. */
   lines: z.array(z.string()),
 });
 type Copy = z.infer<typeof copySchema>;
 const copiesSchema = z.object({
-  /** A digest of the CAs by which the signatures were judged. */
+  /** A digest of the CAs against which the signatures were verified. */
   trust: z.string(),
   /** Keyed by node id. */
   nodes: z.record(z.string(), copySchema),
@@ -61,7 +61,7 @@ const RETRY_MS = 10_000;
 
 /** The last sample of a node. */
 interface Sampled {
-  /** The size of its log. undefined: the agent, such as that of 0.5.0, does not tell. */
+  /** The size of the node's audit log. undefined: the agent does not report it, as in 0.5.0. */
   readonly bytes: number | undefined;
   readonly pid: number | null;
   /** When its log was last compared with this console's copy. */
@@ -77,7 +77,7 @@ interface Target {
 
 export class AuditCopies {
   readonly #parts: ApplyContext;
-  /** The nodes whose hosts still owe an answer that nobody waits for any more. They are not asked meanwhile. */
+  /** Nodes whose hosts have not yet answered an abandoned request. They get no new request until they do. */
   readonly #overdue = new Set<string>();
   readonly #sending = new Set<Promise<void>>();
   /** Keyed by node id. */
@@ -89,7 +89,7 @@ export class AuditCopies {
     this.#parts = parts;
   }
 
-  /** From now on, sends this console's entries, and reads a log when a sample shows news. Returns a function that stops. */
+  /** Starts sending this console's entries, and reading logs that samples show as changed. Returns a stop function. */
   start(): () => void {
     const { audit, agents, log } = this.#parts;
     const ignore = () => undefined;
@@ -119,7 +119,7 @@ export class AuditCopies {
       const { nodeId, clusterId } = member;
       const before = this.#sampled.get(nodeId);
       const now = { bytes: auditBytes && Math.min(auditBytes, MAX_LOG_BYTES), pid: service.pid };
-      // An unchanged size may be older than this console's last write. Without a size, the news is that the node stops.
+      // An unchanged size may predate this console's last write. If no size is reported, read when the node stops.
       const isDue =
         before === undefined ||
         (now.bytes === undefined
@@ -134,7 +134,7 @@ export class AuditCopies {
     return this.#sampled.get(nodeId)?.bytes === (this.#copies(clusterId).nodes[nodeId] ?? EMPTY).state.bytes;
   }
 
-  /** Waits for the entries that are on their way. */
+  /** Waits for the entries that are still being sent. */
   async settle(): Promise<void> {
     await Promise.all(this.#sending);
   }
@@ -258,7 +258,7 @@ export class AuditCopies {
     this.#putCopies(clusterId, { trust, nodes: { ...Object.fromEntries(others), [member.nodeId]: now } });
   }
 
-  /** Judges all signatures again if the trusted CAs have changed, and signs this console's new entries. */
+  /** Verifies all signatures again if the trusted CAs have changed, and signs this console's new entries. */
   async #judgeAndSeal(clusterId: string, how: 'read' | 'write'): Promise<void> {
     const { store, audit, keysOf } = this.#parts;
     const { certificates, pair } = await keysOf(clusterId).authorityHere();

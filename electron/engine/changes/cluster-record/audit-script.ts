@@ -64,7 +64,10 @@ export const changeAuditLog: Script<AuditLogLocation & { readonly change: AuditL
   read: parseAnswer,
 };
 
-/** It holds the flock of the scripts that execute a plan, so it never writes into a folder that is being removed. */
+/**
+ * The script holds the flock of the scripts that execute a plan, so it never writes into a folder that is being
+ * removed.
+ */
 function script({ place, nodeId, known }: AuditLogLocation, change: AuditLogChange | null): string {
   return `set -eu
 umask 077
@@ -89,7 +92,7 @@ echo
 `;
 }
 
-/** Nothing waits for the disk after an append: what a power cut takes is still on other hosts, and is sent again. */
+/** Appends are not synced: entries lost in a power failure remain on other hosts and are sent again. */
 function writeLines({ kind, text }: AuditLogChange): string {
   const print = `printf %s ${shellQuote(Buffer.from(text).toString('base64'))} | base64 -d`;
   if (kind === 'append') return `${print} >> "$log"`;

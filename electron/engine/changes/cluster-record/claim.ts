@@ -41,9 +41,9 @@ import {
 } from './read-host-records.ts';
 import { OperationLock } from './operation-lock.ts';
 
-/** A console that reaches only former members may go on writing records there. They must never count as the newer ones. */
+/** A console that reaches only former members may keep writing records there. Those must never count as newer. */
 const RECORDS_PER_GENERATION = 1_000_000;
-/** If all hosts have lost the record, another console may know a later one. It must still take the next for the newest. */
+/** If all hosts have lost the record, skip numbers, so that the next record is newer than any console's copy. */
 const SKIPPED_AFTER_LOSS = 10_000;
 const WHOLE = { hostId: null, host: null };
 
@@ -55,7 +55,7 @@ export class ClusterClaim implements ClusterLock {
   readonly #log: CommandLog;
   readonly #startedAtUnixMs: number;
   readonly #lock: OperationLock;
-  /** A larger operation releases the lock. */
+  /** The claim is part of a larger operation, which releases the lock. */
   readonly #isPart: boolean;
   #leastSequence = 0;
   #hasStamps = false;
@@ -92,7 +92,7 @@ export class ClusterClaim implements ClusterLock {
   /** For scripts that remove a node from its host together with the lock. */
   readonly fenceOfLeaving = (place: HostPaths): LockFence => this.#fence(place, true);
 
-  /** Like `fence`, but null on a host that was not locked, such as that of a node which a recovery leaves out. */
+  /** Like `fence`, but null on a host that was not locked, such as the host of a former member. */
   guardOn({ host, place }: { host: { hostId: string }; place: HostPaths }): LockFence | null {
     return this.#lock.hosts.held.some(({ at }) => at.host.hostId === host.hostId) ? this.fence(place) : null;
   }
@@ -159,7 +159,7 @@ export class ClusterClaim implements ClusterLock {
     await this.recordProgress();
   }
 
-  /** Hosts take only a record with a higher number than theirs, even if theirs is superseded. */
+  /** A host accepts only a record with a higher number than its current record, even if that is superseded. */
   async #checkRecords(said: readonly RecordOnHost[]): Promise<void> {
     refuseForeignRecords(said, await this.#judging());
     const numbers = said.map(({ kept }) => claimedSequence(kept.recordText ?? '') ?? 0);
@@ -181,7 +181,7 @@ export class ClusterClaim implements ClusterLock {
     await this.#write('inProgress', null);
   }
 
-  /** Like `recordProgress`, after a generation has begun. An abandoned one may have used its numbers. */
+  /** Like `recordProgress`, after a generation has begun. An abandoned attempt may have used its numbers. */
   async recordGeneration(): Promise<void> {
     const known = knownRecord(this.#parts.store, this.#request.cluster.clusterId)?.sequence ?? 0;
     this.#leastSequence = (Math.floor(known / RECORDS_PER_GENERATION) + 1) * RECORDS_PER_GENERATION;
@@ -217,7 +217,7 @@ export class ClusterClaim implements ClusterLock {
     if (this.#state === 'free') return;
     try {
       const signal = AbortSignal.timeout(timeoutsMs.parting);
-      // A stopped operation is unfinished, like that of a killed console.
+      // A stopped operation is unfinished, as if the console had been killed.
       const result = isStopped ? 'inProgress' : 'failed';
       if (this.#state === 'recorded' && this.loss === null) await this.#write(result, reason, signal);
     } catch (error) {
@@ -257,7 +257,7 @@ export class ClusterClaim implements ClusterLock {
     };
     const record = clusterRecordOf(parts);
     const text = signRecord(record, pair);
-    // Uses up the number even if writing fails, so that two records of a console never have the same one.
+    // Uses up the number even if writing fails, so that two records of a console never share a number.
     saveKnownRecord(store, clusterId, {
       sequence,
       digest: recordDigestOf(text),

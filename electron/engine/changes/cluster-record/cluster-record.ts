@@ -53,7 +53,7 @@ const recordedHostSchema = hostAddressSchema.omit({ auth: true });
 const progressSchema = z.object({
   lifecycle: storedClusterSchema.shape.lifecycle,
   wasProvisioned: storedClusterSchema.shape.wasProvisioned,
-  /** Without their finished steps, because the record is not written after each step. */
+  /** Omits the changes' completed steps, because the record is not written after each step. */
   unfinished: z.array(
     unfinishedChangeSchema.pick({ kind: true, title: true, order: true, skipsDone: true, atUnixMs: true }),
   ),

@@ -1,4 +1,4 @@
-/** The action for a fault between clients and nodes. Each node holds it, or the kernel of its host. */
+/** The action for a fault between clients and nodes. Each node, or its host's kernel, applies the fault. */
 import {
   type Fault,
   type FaultOf,

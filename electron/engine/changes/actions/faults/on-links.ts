@@ -1,4 +1,4 @@
-/** The action for a fault that impairs links without cutting them. The sender of each link holds it. */
+/** The action for a fault that impairs links without cutting them. The sender of each link applies the fault. */
 import { pluralize, formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type Fault,

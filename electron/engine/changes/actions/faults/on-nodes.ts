@@ -64,7 +64,7 @@ export const faultOnNodes: ActionKind<Order> & FaultKind<Kind> = {
   run: inject,
 };
 
-/** An order without nodes means all that may have a process. */
+/** A request that names no nodes targets every node that may have a process. */
 function targetsOf({ members }: ClusterStatus, order: Order): MemberStatus[] {
   return members.filter(({ nodeId, service }) =>
     'nodeIds' in order ? order.nodeIds.includes(nodeId) : service?.pid !== null || service.state === 'unknown',

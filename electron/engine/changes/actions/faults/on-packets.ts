@@ -1,4 +1,4 @@
-/** The action for a fault of the packets between nodes. The kernel at the receiving end of each link holds it. */
+/** The action for a packet fault between nodes. The kernel at the receiving end of each link applies the fault. */
 import { pluralize, formatDuration, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type FaultOf,
@@ -119,7 +119,7 @@ function consequence(status: ClusterStatus, order: Order): ConsequenceDraft {
   };
 }
 
-/** Throws FailureError if the rules would also meet the packets of another link. */
+/** Throws FailureError if the rules would also match the packets of another link. */
 async function aimAt(
   port: FaultPort,
   holder: MemberStatus,

@@ -46,7 +46,7 @@ export function faultSummaryOf(fault: TrafficFault, layer: FaultLayer): string {
     .join(', ');
 }
 
-/** In the place `home`, Synod changes nothing but its own files, even if the login is root. */
+/** In the `home` installation mode, Synod changes only its own files, even if the SSH user is root. */
 export function hasRoot({ cluster }: ClusterStatus): boolean {
   return cluster.place === 'system';
 }
@@ -59,7 +59,7 @@ export function sshPortOf({ fleet }: ClusterStatus, { hostId }: MemberStatus): n
   return fleet?.find((host) => host.hostId === hostId)?.port ?? 22;
 }
 
-/** A host with several addresses may connect from another one than Synod knows. Empty: it has no agent that can say. */
+/** A host with several addresses may connect from an address that Synod does not know. Empty: no agent can answer. */
 export async function sourceAddressesOf({ agents }: FaultPort, hostId: string, towards: string): Promise<string[]> {
   if (agents.stateOf(hostId)?.kind !== 'ready') return [];
   try {
@@ -72,7 +72,7 @@ export async function sourceAddressesOf({ agents }: FaultPort, hostId: string, t
 
 export const NO_CLIENT_SERVED = 'the cluster keeps its quorum, but no running node is certain to serve clients';
 
-/** True if an action shuts clients out, and with the faults that hold already, of every running node. */
+/** True if the action, together with the active faults, cuts clients off from every running node. */
 export function servesNoClient(
   { faults, members }: ClusterStatus,
   { after, shutsOut = [] }: Pick<ConsequenceDraft, 'after' | 'shutsOut'>,
