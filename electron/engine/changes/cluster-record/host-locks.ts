@@ -1,7 +1,7 @@
 /**
- * Takes, renews and releases the operation lock on a cluster's hosts. The hosts are asked in the order of their
- * members' slots. The first one that answers decides: the others are only asked after it has given its lock. So if
- * two consoles start at the same time, exactly one continues, and the other has changed nothing.
+ * Acquires, renews and releases the operation lock on a cluster's hosts, in the order of their member slots. The first
+ * host that answers decides: the other hosts are contacted only after it has granted its lock. So if two consoles start
+ * at the same time, exactly one continues, and the other has changed nothing.
  */
 import type { Logger } from 'pino';
 import { SshError } from '../../hosts/ssh/basics/ssh-error.ts';
@@ -36,14 +36,14 @@ interface Held {
 export interface TakenLocks {
   /** What was on each locked host before. */
   readonly said: readonly RecordOnHost[];
-  /** Host with the reason. */
+  /** The hosts that did not answer, each with the reason. */
   readonly unreached: readonly string[];
 }
 
 export class HostLocks {
   readonly #options: LocksOptions;
   readonly #held: Held[] = [];
-  /** Hosts that were asked for the lock but did not answer. They may have given it. */
+  /** Hosts that were asked for the lock but did not answer. They may have granted the lock. */
   readonly #unsure: Held[] = [];
   #renewing: NodeJS.Timeout | null = null;
 
@@ -98,7 +98,7 @@ export class HostLocks {
         nextStep: 'Run it again; if it fails again, check that base64 and flock work there.',
       });
     if (done !== 'taken') throw lockedByOtherError({ host, kept }, at.cluster);
-    // An earlier part of the operation may have locked it.
+    // An earlier part of the operation may have locked this host.
     const before = this.#held.find((one) => one.at.member.nodeId === at.member.nodeId);
     if (before === undefined) this.#held.push({ at, made: new Set(made) });
     else before.at = at;
@@ -117,7 +117,7 @@ export class HostLocks {
     };
   }
 
-  /** If a host does not answer, asks it again later. Only its answer decides. */
+  /** A host that does not answer is retried later. Only a reply from the host can mark the lock as lost. */
   async #renewOn(held: Held): Promise<void> {
     const { ask, lock, log, mayVanish, onLost } = this.#options;
     const { at } = held;

@@ -1,6 +1,6 @@
 /**
- * Shell scripts that read and write a cluster's lock and record on a host. Each compares and changes them in one
- * step, while it holds the same lock (flock) as scripts that execute a plan. So two consoles take turns.
+ * Shell scripts that read and write a cluster's lock and record on a host. Each compares and changes them in one step,
+ * while it holds the same lock (flock) as scripts that execute a plan. This serializes consoles.
  */
 
 import type { HostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
@@ -85,7 +85,7 @@ function base64(text: string): string {
   return shellQuote(Buffer.from(text, 'utf8').toString('base64'));
 }
 
-/** The file's folder and its parent, which is the place's own folder. */
+/** The file's folder and its parent, which is Synod's own folder in this installation mode. */
 function foldersOf(place: HostPaths, path: string): string {
   const folder = parentOf(path);
   return `folder ${shellQuote(parentOf(folder))} ${place.name === 'home' ? '0700' : '0755'}

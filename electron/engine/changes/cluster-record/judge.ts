@@ -56,7 +56,7 @@ export function isNewerRecord(found: SignedRecord, { known, cluster }: RecordChe
   return !isSuperseded(found, cluster) && found.record.sequence >= (known?.sequence ?? 0);
 }
 
-/** True if a later generation has served. A console that has abandoned a recovery of its own may still have a higher number. */
+/** True if a later generation has served. A console that abandoned its own recovery may have a higher record number. */
 export function isSuperseded(
   { record }: SignedRecord,
   { beginnings = [] }: Pick<StoredCluster, 'beginnings'>,
@@ -74,7 +74,7 @@ function isOfKnownAuthority(text: string, authorities: readonly string[]): boole
   return authorities.some((one) => certificateFingerprint(one) === claimedAuthority(text));
 }
 
-/** Advice for a record that an unknown authority has signed. Only a person can decide to trust it. null: it is known. */
+/** Advice for a record signed by an unknown CA, which only the operator can decide to trust. null: the CA is known. */
 export function newAuthorityAdvice(host: string, text: string, authorities: readonly string[]): Advice | null {
   const authority = claimedAuthority(text);
   if (authority === null || isOfKnownAuthority(text, authorities)) return null;

@@ -29,7 +29,7 @@ const lockFileSchema = z.object({
   ttlSeconds: z.number(),
   /** Result of `lockHolderOf` for the console. It may take over its own lock at any time. */
   holder: z.string(),
-  /** Identifies the operation that holds the lock. Only this one can renew or release it. */
+  /** Identifies the operation that holds the lock. Only that operation can renew or release it. */
   token: z.string(),
   owner: lockOwnerSchema,
 });

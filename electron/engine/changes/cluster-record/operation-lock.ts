@@ -45,7 +45,7 @@ export class OperationLock implements OuterLock {
     return this.#lost.signal;
   }
 
-  /** Why it was lost. null: it was not. */
+  /** Why the lock was lost. null: it was not lost. */
   get loss(): FailureError | null {
     return this.#loss;
   }

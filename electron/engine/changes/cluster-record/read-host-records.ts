@@ -18,7 +18,7 @@ export interface RecordReadOptions {
 
 /**
  * True if all hosts have the record that this console knows, and its operation succeeded. A host that does not answer
- * counts as one without it. Throws FailureError `behind`, `recordNotOurs`.
+ * counts as lacking the record. Throws FailureError `behind`, `recordNotOurs`.
  */
 export async function checkHostRecords(
   parts: ClusterContext,

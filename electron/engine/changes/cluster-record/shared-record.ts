@@ -29,7 +29,7 @@ export async function refuseWhileLocked(parts: ClusterContext, cluster: StoredCl
   if (held !== null) throw lockedByOtherError(held, cluster);
 }
 
-/** The record and the operation lock, for people. */
+/** The record and the operation lock, for display. */
 export async function viewSharedRecord(parts: ClusterContext, cluster: StoredCluster): Promise<SharedClusterRecord> {
   const signal = new AbortController().signal;
   const seen = await readHostRecords(parts, cluster, { signal, log: null });
@@ -47,7 +47,7 @@ export async function staleRecordAdvice(
     await checkHostRecords(parts, cluster, { signal: new AbortController().signal, log: null, ...asking });
     return null;
   } catch (error) {
-    // The status knows why the record was not taken.
+    // The cluster's status has the reason why the record was not imported.
     return failureAsAdvice(parts.nodes.status(cluster.clusterId).behind ?? failureOf(error));
   }
 }

@@ -18,7 +18,7 @@ export function signatureOf(fields: object, authority: KeyPair): z.infer<typeof 
   return { algorithm: 'ecdsa-p256-sha256', authority: certificateFingerprint(authority.certificate), value };
 }
 
-/** `authority`: the one that the signature names. */
+/** `authority`: the CA that the signature names. */
 type Verdict = { kind: 'none' } | { kind: 'valid' | 'otherAuthority' | 'mismatch'; authority: string };
 
 /** `authorities`: certificates as PEM. The whole content is verified, including fields that this version does not know. */

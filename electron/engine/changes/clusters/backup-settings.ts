@@ -1,4 +1,4 @@
-/** Changes what is kept of a cluster's scheduled backups, who can read them, and where they are sent. */
+/** Changes the retention, encryption recipients and destination of a cluster's scheduled backups. */
 import { X509Certificate } from 'node:crypto';
 import {
   type BackupDestination,
@@ -26,9 +26,9 @@ function badInput(message: string, nextStep: string): FailureError {
 }
 
 interface Facts extends DutiesFacts {
-  /** This console's. */
+  /** The version of this console's release. */
   readonly releaseVersion: string;
-  /** Sentences on the hosts that cannot read the new directory. */
+  /** Warnings about the hosts that cannot read the new directory. */
   readonly warnings?: readonly string[];
 }
 
@@ -119,7 +119,7 @@ export async function checkBackupChange({ place }: Pick<StoredCluster, 'place'>,
     throw badInput(`Nodes in the system installation mode cannot access ${hidden}.`, 'Choose a directory outside it.');
 }
 
-/** They would ignore a session token or server-side encryption, and refuse all their duties for an address without a path. */
+/** Older nodes ignore a session token and server-side encryption, and reject all duties if the URL has no path. */
 function checkForOlderNodes({ name }: StoredCluster, { store, sessionToken }: BackupChange): void {
   const hasNoPath = store?.kind === 's3' && new URL(store.url).pathname === '/';
   const feature =
@@ -143,7 +143,7 @@ function isCertificate(pem: string): boolean {
   }
 }
 
-/** A secret key stays only with its endpoint and access key. Throws FailureError `s3LoginNeeded`. */
+/** The stored secret key is reused only for the same endpoint and access key. Throws FailureError `s3LoginNeeded`. */
 export function withBackups(
   { duties, secrets }: WantedDuties,
   { secretKey, sessionToken, ...change }: BackupChange,

@@ -40,7 +40,7 @@ function say({ heartbeatMs, electionTimeoutMs, settings }: StoredCluster): strin
   return `heartbeat ${heartbeatMs} ms, election timeout ${electionTimeoutMs} ms, ${describeSettings(settings)}, effective at the next apply`;
 }
 
-/** A recovery or a restore would meet such names only after it has stopped the nodes. */
+/** Refuses names that the CA cannot sign. A recovery or restore would find them only after stopping the nodes. */
 async function refuseUnsignable(
   { store, keysOf, clock }: ClusterContext,
   { clusterId, settings: change }: ConfigureRequest,

@@ -79,7 +79,7 @@ function beginApply(
   });
 }
 
-/** Continues to create the cluster, or to destroy it, which was confirmed when it began. */
+/** Resumes creating or destroying the cluster. A destruction was already confirmed when it began. */
 function resume(parts: ProvisioningParts, clusterId: string): Promise<Operation> {
   const { name, lifecycle } = parts.store.cluster(clusterId);
   return lifecycle === 'destroying'

@@ -1,4 +1,4 @@
-/** Completes the context of all changes of clusters, and connects what the runner needs from the folders above it. */
+/** Builds the context for all cluster changes, and supplies the runner's dependencies from higher-level folders. */
 
 import type { HostContext } from '../../hosts/registry/context.ts';
 import type { UnfinishedWork } from '../../monitoring/status/unfinished.ts';
@@ -35,7 +35,10 @@ export function recallReturningHosts({ store, hosts }: HostContext): void {
   });
 }
 
-/** A restore or recovery is taken back on the hosts, as part of `run`, with an outcome. The others only change the desired state. */
+/**
+ * A restore or recovery is rolled back on the hosts as part of `run`, and returns an outcome. Abandoning any other
+ * change only modifies the desired state.
+ */
 export async function abandonChanges(
   parts: ProvisioningParts,
   { clusterId, given }: { clusterId: string; given: readonly UnfinishedWork[] },

@@ -17,7 +17,7 @@ import { type ApplyFacts, type ApplyOptions, readApplyFacts, planApply } from '.
 
 export interface NewClusterFacts extends ApplyFacts {
   readonly members: readonly StoredMember[];
-  /** Name of the intermediate that signs for it. */
+  /** The name of the intermediate CA that signs the cluster's certificates. */
   readonly ca: string | undefined;
   readonly seed?: SeedFile;
 }
@@ -46,7 +46,7 @@ export async function previewCreation(parts: ClusterContext, request: ParsedClus
 
 type RestoreOrder = RestoreRequest & { readonly manifest: BackupContent };
 
-/** The same order continues the cluster that it has left unfinished. */
+/** Repeating the same request resumes a restore that left its cluster unfinished. */
 export const restoreAsNew: Change<RestoreOrder, NewClusterFacts | ApplyFacts, ProvisioningParts> = {
   name: 'restoreAsNew',
   async observe(parts, order) {
@@ -88,7 +88,7 @@ function observeNew(parts: ClusterContext, { draft, name }: PlanRecord): NewClus
 }
 
 function planNew(options: ApplyOptions, facts: NewClusterFacts): ChangePlan<ProvisioningParts> {
-  // Only its name can be taken, and `storeNew` checks that.
+  // A new cluster can conflict only by its name, which `storeNew` checks.
   return {
     ...planApply(options, { ...facts, isNew: true }),
     touches: { needs: [] },
@@ -98,7 +98,7 @@ function planNew(options: ApplyOptions, facts: NewClusterFacts): ChangePlan<Prov
 
 function storeNew({ store, keysOf, cas, seeds }: ClusterContext, facts: NewClusterFacts): void {
   const { before: cluster, members, ca, seed } = facts;
-  // Equal plans have the same ids, so the store alone would take the second cluster for the first.
+  // Equal plans have the same ids, so the store alone would mistake the second cluster for the first.
   if (store.listClusters().some(({ name }) => name === cluster.name))
     throw new FailureError({
       kind: 'busy',

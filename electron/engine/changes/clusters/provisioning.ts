@@ -47,26 +47,26 @@ import { needsEveryVoter } from '../runner/consent.ts';
 import { refuseDowngrade } from '../runner/downgrade.ts';
 
 export interface ApplyOptions {
-  /** Missing: "Apply to" the cluster. */
+  /** Defaults to "Apply to" and the cluster's name. */
   readonly title?: string;
   /** Apply exactly this plan. Missing: whatever is necessary. */
   readonly agreed?: PlanRecord | null;
   /** A host has moved. Nodes that were stopped on purpose stay stopped, and hosts that do not answer are left for later. */
   readonly follows?: boolean;
-  /** In place of the usual lines in the preview. */
+  /** Replaces the default lines in the preview. */
   readonly says?: ApplyPreviewLines | undefined;
 }
 
 export type ApplyPreviewLines = Record<'install' | 'start', readonly string[]>;
 
 export interface ApplyFacts {
-  /** As it is stored, or will be once the change is admitted. */
+  /** The cluster as it is stored, or as it will be stored once the change is admitted. */
   readonly before: StoredCluster;
-  /** With the versions of this build. */
+  /** The same cluster with this build's versions. */
   readonly wanted: StoredCluster;
   readonly hosts: readonly Pick<StoredHost, 'hostId' | 'name'>[];
   readonly leftovers?: readonly StoredMember[];
-  /** It has never served, so it needs all its hosts. */
+  /** The cluster has never served, so it needs all its hosts. */
   readonly isNew?: true;
   readonly nowUnixMs: number;
 }
@@ -133,7 +133,7 @@ export function planApply(options: ApplyOptions, facts: ApplyFacts): ChangePlan<
     steps: [markProvisioning, ...steps],
     outcome: () => outcomeOf(rollout(), facts.nowUnixMs),
     onFailure(work, error) {
-      // Before the lock no host was changed, so a whole cluster stays as it was.
+      // No host is changed before the lock is acquired, so a fully provisioned cluster keeps its state.
       if (before.lifecycle === 'provisioned' && !work.claim.isTaken) work.parts.store.putCluster(before);
       else setLifecycle(work, 'incomplete');
       return error;
@@ -223,7 +223,7 @@ export async function previewApply(
   cluster: StoredCluster,
   placed?: readonly HostAddress[],
 ): Promise<ClusterPlan> {
-  // A console that is behind would plan to undo the changes of another one.
+  // An outdated console would plan to undo another console's changes.
   const [plan, behind] = await Promise.all([
     planStoredCluster(parts, cluster, placed),
     staleRecordAdvice(parts, cluster),
@@ -237,7 +237,7 @@ export async function previewApply(
   const agreed = findPlan(parts, cluster.name, plan.hash);
   const runs = previewStepsOf(planApply({ agreed }, readApplyFacts(parts, cluster.clusterId)));
   const { working, voters, quorumSize } = status;
-  // Above the quota, a restart may be the only repair. Otherwise it waits for the other nodes.
+  // Above the quota, a restart may be the only repair. In other cases, the restart waits for the other nodes.
   const stopsWrites =
     hasRestarts(plan) && isAboveQuota(status) && working.length <= quorumSize && !needsEveryVoter(status);
   const outage = `Only ${working.length} of ${voters.length} voters are working, so quorum is lost during each restart: reads, deletes and leases also stop for a few seconds.`;
@@ -246,7 +246,7 @@ export async function previewApply(
   return { ...shown, runs, warnings, ...(stopsWrites && { stopsWrites }) };
 }
 
-/** What other operators may have decided, and this plan would undo. */
+/** Describes what this plan would undo that other operators may have set deliberately. */
 function describeOverridden(
   { store }: ClusterContext,
   { cluster, stops, hasNoRecord }: ClusterStatus,

@@ -1,6 +1,6 @@
 /**
- * Keeps an apply from installing a node around an older copy of its data. Running peers refuse such a node. But two
- * copies of the same age would accept each other, and could form a quorum without the node that knows better.
+ * Prevents an apply from installing a node on an outdated copy of its data. Running peers reject such a node, but two
+ * equally old copies would accept each other, and could form a quorum without the node that has newer data.
  */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { generationIdOf } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
@@ -46,7 +46,7 @@ export const refuseOlderCopies: RolloutStep = {
   },
 };
 
-/** null: every disk was read, or the reinstalled nodes need a node that knows their disks to form a quorum. */
+/** null: every disk was read, or every quorum includes a node that would detect the reinstalled nodes' old data. */
 function describeUnread(rollout: Rollout, disks: readonly SurveyedDisk[]): Advice | null {
   const { cluster, hosts, away } = rollout;
   const isUnread = ({ desired }: HostApply) =>

@@ -54,7 +54,7 @@ export async function connectToNodeHost(
   };
 }
 
-/** Its times are not late by this computer's clock. Throws SshError. */
+/** Corrects the survey's timestamps if the host's clock is ahead of this computer's. Throws SshError. */
 export async function surveyFolder(
   parts: ClusterContext,
   folder: RemoteFolder,
@@ -62,7 +62,7 @@ export async function surveyFolder(
 ): Promise<DiskSurvey> {
   const survey = await parts.port.read(surveyData, inputOf(parts, folder), callFor(folder, at));
   const nowUnixMs = parts.clock();
-  // A clock that is behind may have been right then, and stood still since. So no time is moved forward.
+  // A clock that is behind now may have been correct when the data was written, so no timestamp is moved forward.
   const aheadMs = Math.max(0, survey.nowUnixMs - nowUnixMs);
   const caughtUp = survey.caughtUp.map((one) => ({ ...one, atUnixMs: one.atUnixMs - aheadMs }));
   return { ...survey, caughtUp, nowUnixMs };

@@ -34,7 +34,7 @@ export interface SalvageInput {
   readonly programPath: string;
 }
 
-/** A damaged disk may try one block for minutes. */
+/** A damaged disk may retry one block for minutes. */
 const limits = { patienceMs: 180_000 };
 const HEAD_BYTES = 32 * 1024;
 
@@ -79,15 +79,16 @@ interface DataFolders {
   readonly paths: readonly string[];
   readonly isWritable: boolean;
   readonly supersededBy: string | undefined;
-  /** A folder on the way to the data that the login cannot enter. */
+  /** A folder in the data's path that the SSH user cannot enter. */
   readonly closed: string | undefined;
   /** null: the host has a runtime. Otherwise only the superblock can be read. */
   readonly withoutRuntime: { readonly owner: DataOwner | null } | null;
 }
 
 /**
- * The folders that hold a node's data. During a move, that is the one that ends with ".moved". The data of `generation`
- * and its fence are found even if they were set aside. `withSetAside` adds the folders of all other generations.
+ * The folders that hold a node's data. During a move, the data is in the folder that ends with ".moved". The data of
+ * `generation` and its fence are found even if they were set aside. `withSetAside` adds the folders of all other
+ * generations.
  */
 export const listDataFolders: ReadingScript<
   { readonly place: HostPaths; readonly dataDir: string; readonly generation: number; readonly withSetAside: boolean },
@@ -95,7 +96,7 @@ export const listDataFolders: ReadingScript<
 > = {
   name: 'listDataFolders',
   effect: 'reads',
-  // A disk that does not list a folder in this time hangs.
+  // A disk that cannot list a folder within this time is considered hung.
   limits: { patienceMs: timeoutsMs.doubtfulDisk },
   shell: ({ place, dataDir, generation, withSetAside }) => `data=${shellQuote(dataDir)}
 aside=${shellQuote(setAsideFolder(dataDir, generation))}

@@ -31,7 +31,7 @@ export interface SurveyedDisk {
     | { readonly seed: string; readonly revisionBump: number };
 }
 
-/** The disks must be of one generation. `isComplete` holds only for the cluster's present one. */
+/** The disks must all be of the same generation. `isComplete` can be true only for the current generation. */
 export function salvagePlanOf(
   { store }: ClusterContext,
   cluster: StoredCluster,
@@ -43,7 +43,7 @@ export function salvagePlanOf(
   return planSalvage(disks, firstConfiguration(founders), choice);
 }
 
-/** The file `to` appears whole or not at all. Throws SshError, FailureError `notSalvaged`. */
+/** The file `to` is created atomically. Throws SshError, FailureError `notSalvaged`. */
 export async function writeSalvagedSnapshot(
   parts: ClusterContext,
   { plan, to }: { plan: SalvagePlan<SurveyedDisk>; to: string },
@@ -110,7 +110,7 @@ async function extract(backup: string, to: string): Promise<void> {
   }
 }
 
-/** A process of its own, because it holds all keys in memory and the engine does not link the node's state machine. */
+/** Runs in a separate process, because it loads all keys and the engine does not link the node's state machine. */
 export async function buildSalvagedSnapshot(
   { resources }: ClusterContext,
   order: SalvageBuildRequest,

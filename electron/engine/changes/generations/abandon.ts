@@ -1,6 +1,6 @@
 /**
- * Abandons a restore or recovery that did not finish. Once its generation has begun, only the disks of all its nodes
- * can show that it has acknowledged nothing, and they show it for good only after these nodes can no longer start.
+ * Abandons an unfinished restore or recovery. Once the new generation has begun, only the disks of all its nodes can
+ * prove that it acknowledged no write, and that proof is final only after those nodes can no longer start.
  */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
@@ -37,7 +37,7 @@ import { planRollback } from './rollback.ts';
 
 interface Abandon {
   readonly clusterId: string;
-  /** The cluster's stored order. */
+  /** The cluster's stored restore or recovery request. */
   readonly order: ReseedOrder;
   readonly signal: AbortSignal;
 }
@@ -73,7 +73,7 @@ export const abandonGenerationChange: Change<Abandon, AbandonFacts, Provisioning
       title: `Abandon the unfinished change to ${cluster.name}`,
       cluster,
       refusals: away.length === 0 ? [] : [cannotTell(order, facts)],
-      // It is always part of an operation that keeps other changes out.
+      // This change always runs inside an operation that excludes other changes.
       touches: { needs: [] },
       unfinished: 'judged',
       lock: 'some',
@@ -99,7 +99,7 @@ function hasBegun(cluster: StoredCluster): boolean {
   return stage === 'begun' || stage === 'served';
 }
 
-/** A node whose host was away has stood down if it has met the generation. */
+/** A node whose host was unreachable has fenced itself if it has since contacted the new generation. */
 function withAllFenced(order: ReseedOrder, members: readonly StoredMember[]): ReseedOrder {
   const others = members.filter(({ nodeId }) => !order.fenced.some((one) => one.nodeId === nodeId));
   return { ...order, fenced: [...order.fenced, ...others.map(({ nodeId }) => ({ nodeId, didRun: true }))] };
@@ -132,7 +132,7 @@ function cannotTell(order: ReseedOrder, { cluster, members, away }: AbandonFacts
   });
 }
 
-/** Looks before and after the stop. If a write came in between, the nodes go on with the new data. */
+/** Checks the disks before and after the stop. If a write arrived in between, the nodes continue with the new data. */
 function stopGeneration(order: ReseedOrder, nodes: readonly ConnectedNode[]): ClusterStep[] {
   let isUsed = false;
   const inspect = (title: string): ClusterStep => ({
@@ -215,7 +215,7 @@ function hasServed({ cluster: { name } }: ClusterStepContext, { command }: Resee
   });
 }
 
-/** With its configuration from before, a node refuses the new generation's data. Continuing writes the new one again. */
+/** With its old configuration, a node rejects the new generation's data. Resuming rewrites the new configuration. */
 async function stopForGood({ parts, cluster, claim, log }: ClusterStepContext, order: ReseedOrder, on: ConnectedNode) {
   const { member, place } = on;
   const reading = { signal: claim.run.signal, log };

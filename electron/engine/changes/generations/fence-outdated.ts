@@ -1,4 +1,6 @@
-/** Stops a node of an earlier generation for good, and keeps its data. Only a generation that has served does that. */
+/**
+ * Permanently stops a node of an earlier generation and keeps its data, but only once a newer generation has served.
+ */
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import { type RemoteReadOptions, connectToNodeHost } from '../data-folders/read-folder.ts';
@@ -12,7 +14,7 @@ export interface OutdatedNode {
   readonly generation: number;
 }
 
-/** `generation` is the newest that has served. A later one that has not served yet may still need the node's data. Pure. */
+/** `generation` is the newest that has served. A later, unserved generation may still need the node's data. Pure. */
 export function isOutdated(
   { cluster, member, generation }: OutdatedNode,
   sample: Pick<NodeSample, 'generation'> | null,
@@ -22,8 +24,8 @@ export function isOutdated(
 }
 
 /**
- * A node whose generation is not an earlier one is left alone. It is `current` if it is a member. If it is a former
- * member, it is a `rival`: another console gave it that generation.
+ * A node that is not of an earlier generation is left alone. Such a node is `current` if it is a member, and a `rival`
+ * if it is a former member: another console then gave it that generation.
  */
 export type FenceResult = 'stopped' | 'current' | 'rival';
 

@@ -1,6 +1,6 @@
 /**
- * Scripts that keep a node from starting on superseded data, and that take this back. A node of this release refuses a
- * folder with the note. One of an earlier release knows no generations, but refuses to start without its superblock.
+ * Scripts that prevent a node from starting on superseded data, and that undo this. A node of this release rejects a
+ * folder with the fence file. Older releases know no generations, but do not start without their superblock.
  */
 import { BACKUP_FOLDER } from '../../../../cluster-node/shared/contract/services/backups.ts';
 import { type GenerationId, parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
@@ -51,14 +51,15 @@ export function runOnNode<Input, Output>(
     .catch((error: unknown) => Promise.reject(scriptFailure(error, { host: on.host.name, what })));
 }
 
-/** Shell words that print the number of the generation in this configuration file. Nothing: the first. */
+/** A shell command that prints the generation number in this configuration file, or nothing for generation one. */
 export function configuredGeneration(config: string): string {
   return `cat ${shellQuote(config)} 2>/dev/null | tr -d ' \\n' | sed -n 's/.*"generation":{"number":\\([0-9]*\\).*/\\1/p'`;
 }
 
 /**
- * Stops the node and fences its data. The note comes before the stop, so that nothing starts the node in between.
- * `onlyBelow`: does nothing and returns false unless the node is configured for an earlier generation than this.
+ * Stops the node and fences its data. The fence file is written before the stop, so that nothing starts the node in
+ * between. `onlyBelow`: does nothing and returns false unless the node is configured for an earlier generation than
+ * this.
  */
 export const fenceData: Script<FenceInput & { readonly onlyBelow?: number }, boolean> = {
   name: 'fenceData',
@@ -91,14 +92,14 @@ function inFoldersOf({ place, member, dataDir }: Node, lines: readonly string[])
 
 interface StopInput {
   readonly node: Node;
-  /** They write the configuration from before. null: the node had none, so the file is deleted. */
+  /** The steps that restore the previous configuration. null: the node had none, so the file is deleted. */
   readonly steps: readonly HostStep[] | null;
   readonly fence: LockFence;
-  /** The generation from before, if it has served. */
+  /** The previous generation, if it has served. */
   readonly votedIn?: Pick<GenerationId, 'number' | 'startedAtUnixMs'> | undefined;
 }
 
-/** Gives the node its configuration from before, then stops it. */
+/** Restores the node's previous configuration, then stops the node. */
 export const stopGeneration: Script<StopInput> = {
   name: 'stopGeneration',
   effect: 'changes',
@@ -114,14 +115,14 @@ export const stopGeneration: Script<StopInput> = {
   read: noOutput,
 };
 
-/** A note of a first start that fits no disk. */
+/** A first-start record that matches no disk. */
 export function lostDiskStartRecord(nodeId: string, bornAtUnixMs: number): string {
   return `${JSON.stringify({ nodeId, incarnation: 'lost', bornAtUnixMs })}\n`;
 }
 
 /**
- * The order may have installed the node on a host that was emptied. With its configuration from before it would take
- * its next start for its first, and a majority of such nodes would serve an empty store.
+ * The restore or recovery may have installed the node on a wiped host. With its previous configuration, the node would
+ * treat its next start as its first, and a majority of such nodes would serve an empty database.
  */
 function noteLostData({ place, member, dataDir }: Node, votedIn: NonNullable<StopInput['votedIn']>): string {
   const firstStart = shellQuote(firstStartPathOf(place.node(member.nodeId), votedIn.number));
@@ -132,7 +133,7 @@ for kept in ${firstStart} "$data/${FORMER_SUPERBLOCK}" "$data"/${SET_ASIDE_PREFI
 sync ${firstStart} "$(dirname ${firstStart})"`;
 }
 
-/** A full disk may lack the note. The missing superblock is then the only fence. */
+/** On a full disk, writing the fence file may fail. The missing superblock is then the only fence. */
 function writeNote(node: Node, generationId: string): string {
   const { dataDir } = node;
   const note = shellQuote(`${dataDir}/${SUPERSEDED_FILE}`);
@@ -149,8 +150,8 @@ fi`;
 }
 
 /**
- * Undoes on one node what was done for a generation that has acknowledged nothing: deletes its files, puts the data
- * from before back, and takes its fence away unless `staysFenced`. It can be repeated, and be cut off anywhere.
+ * Rolls one node back from a generation that acknowledged no write: deletes the generation's files, restores the
+ * previous data, and removes the fence unless `staysFenced`. The script is safe to repeat or interrupt.
  */
 export const rollBackData: Script<FenceInput & { readonly staysFenced: boolean }> = {
   name: 'takeBackData',
@@ -184,7 +185,7 @@ export function rollBackScript({
   return hostScript([inFoldersOf(node, lines)], { place: place.name, fence });
 }
 
-/** The note of the fence went with the data that was set aside. */
+/** The fence file was moved along with the data that was set aside. */
 function findSetAside({ dataDir }: Node, { number }: GenerationId): string {
   return `aside=${shellQuote(setAsideFolder(dataDir, number - 1))}
 for note in "$data"/${SET_ASIDE_PREFIX}*/${SUPERSEDED_FILE}; do
@@ -193,7 +194,9 @@ done
 aside=\${aside%.part}`;
 }
 
-/** The superblock says whose files these are, so it goes last. A first start that was cut off has left none. */
+/**
+ * The superblock identifies the files' owner, so it is deleted last. An interrupted first start leaves no superblock.
+ */
 const deleteGeneration = `is_old() { [ -e "$data/superblock" ] || [ -e "$data/${FORMER_SUPERBLOCK}" ] || [ -e "$data/${SUPERSEDED_FILE}" ]; }
 if grep -sqaF -- "\\"$id\\"" "$data/superblock" || { [ -d "$aside" ] && ! is_old; }; then
   for entry in "$data"/*; do

@@ -1,4 +1,4 @@
-/** Says what is left to do for the hosts without which a generation has started. */
+/** Describes the remaining work for the hosts that were skipped when a generation started. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { isServing } from '../../monitoring/status/cluster-status.ts';
 import { type Advice, advice, remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
@@ -6,7 +6,7 @@ import { memberOnHost } from '../install/cluster/wiped.ts';
 import type { Rollout } from '../install/cluster/rollout.ts';
 import { describeWipedNodes } from '../install/plan/wiped-hosts.ts';
 
-/** Each sentence follows a space. Also recommends the remedies. */
+/** Each sentence begins with a space. Also recommends the remedies. */
 export function describeSkippedRolloutHosts(rollout: Rollout): string {
   const { cluster, emptied, run } = rollout;
   const remedies = adviceForAway(rollout);

@@ -1,4 +1,4 @@
-/** The stored order of a restore or recovery: what was commanded, and what abandoning it goes back to. */
+/** The stored request of a restore or recovery: what the operator asked for, and the state that abandoning restores. */
 import { generationIdOf, nextGeneration } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { ReseedCommand } from '../../../contract/reseed-command.ts';
@@ -6,7 +6,7 @@ import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
 import { withNewAddresses, type ReseedOrder, type StoredCluster } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
 
-/** Stores nothing. An order that was interrupted before its generation began is taken up, with the nodes that it fenced. */
+/** Stores nothing. Reuses a request that was interrupted before its generation began, with its fenced nodes. */
 export function reseedOrderOf(
   store: FleetStore,
   clusterId: string,
@@ -30,7 +30,7 @@ function withReplaced({ replaced = [], ...order }: ReseedOrder): NonNullable<Res
   return [order, ...replaced];
 }
 
-/** The order that is unfinished again once this one is abandoned. */
+/** The earlier request that becomes unfinished again when this request is abandoned. */
 export function orderReplacedBy({ replaced = [] }: ReseedOrder): ReseedOrder | undefined {
   const [newest, ...others] = replaced;
   return newest && { ...newest, replaced: others };
@@ -40,7 +40,7 @@ export function generationIdOfOrder({ clusterId }: StoredCluster, { generation }
   return generationIdOf({ clusterId, generation });
 }
 
-/** The cluster and its nodes as they were before the order. Hosts that have moved since stay where they are. */
+/** The cluster and its nodes before the restore or recovery. Hosts that have moved since keep their new addresses. */
 export function clusterBeforeReseed(store: FleetStore, cluster: StoredCluster, order: ReseedOrder) {
   const { nodes, ...fields } = order.before;
   const beginnings = cluster.beginnings?.filter(({ generation }) => generation < order.generation.number);

@@ -1,10 +1,10 @@
 /**
  * The steps that begin a cluster's next generation: the same nodes start again from one snapshot, the seed, and their
- * data is set aside. Restoring in place, going back and recovering are lists of them.
+ * data is set aside. Restoring in place, going back and recovering are sequences of these steps.
  *
- * The order is stored before the first node stops, and each node's data is fenced as it stops. So from then on no node
- * takes a write that the seed lacks, whatever starts it. `begin` makes the new generation the desired state.
- * Until that has served, the order can be abandoned.
+ * The request is stored before the first node stops, and each node's data is fenced as it stops. So from then on no
+ * node takes a write that the seed lacks, whatever starts it. `begin` makes the new generation the desired state. Until
+ * that generation has served, the request can be abandoned.
  */
 
 import { majorityOf } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
@@ -42,7 +42,7 @@ import { generationIdOfOrder, reseedOrderOf } from './order.ts';
 const BEGIN = { ...CLUSTER_WIDE_STEP, step: 'Begin the generation' };
 
 export interface NextGeneration extends Pick<GenerationStart, 'seed' | 'revision'> {
-  /** The nodes that begin it. The other members become former members. Missing: all members. */
+  /** The nodes that begin the generation. The other members become former members. Missing: all members. */
   readonly nodeIds?: readonly string[];
   /** The seed has every acknowledged write, so clients keep their leases. */
   readonly isComplete?: boolean;
@@ -56,9 +56,9 @@ interface Reseed {
   readonly hosts: readonly Pick<StoredHost, 'hostId' | 'name'>[];
   readonly place: StoredCluster['place'];
   readonly needs: 'all' | 'majority';
-  /** Asked by each step, so that earlier steps may have made the seed. */
+  /** Called by each step, because an earlier step may have created the seed. */
   readonly next: () => NextGeneration;
-  /** Nodes that will be former members, and whose hosts answer. Failing to stop one of them ends nothing. */
+  /** Nodes that will be former members, and whose hosts answer. Failing to stop one of them is not fatal. */
   readonly leftOut?: readonly StoredMember[];
 }
 
@@ -67,7 +67,7 @@ export function nextSeedPath({ parts, cluster }: Pick<ClusterStepContext, 'parts
   return parts.seeds.pathOf(cluster.clusterId, generationOf(cluster) + 1);
 }
 
-/** The steps up to the one that decides, in their order. Only the last two need the seed's file to be final. */
+/** The steps up to the commit point, in order. Only the last two need the final seed file. */
 export function generationSteps({
   command,
   hosts,
@@ -80,7 +80,7 @@ export function generationSteps({
   const orderIn = ({ parts, cluster }: Rollout) =>
     (order ??= reseedOrderOf(parts.store, cluster.clusterId, { command, nowUnixMs: parts.clock() }));
   return {
-    /** Makes the following steps aim at the next generation. Stores nothing. */
+    /** Makes the following steps target the next generation. Stores nothing. */
     aim: {
       title: 'Plan for the next generation',
       risk: 'none',
@@ -103,7 +103,7 @@ export function generationSteps({
     begin: {
       title: 'Store and record the next generation',
       risk: 'touchesData',
-      // With the hosts' rows of `startGeneration`, which follows.
+      // Includes the per-host progress rows of `startGeneration`, which runs next.
       rows: [BEGIN, ...stepNamesForHosts(hosts, ...hostStepsOf('present', place))],
       run: (rollout) => beginGeneration(rollout, orderIn(rollout), next()),
     },
@@ -120,13 +120,13 @@ export function startGeneration(says: Partial<Record<'setAside' | 'start' | 'ser
     saying(says.start, phase.startNodes),
     phase.verifyHosts,
     phase.awaitQuorum,
-    // It is the first write, so it makes the generation supersede the one before.
+    // This is the generation's first write, so it supersedes the previous generation.
     saying(says.serve, phase.testWrite),
     phase.markClusterServing,
   ];
 }
 
-/** What is left of an order that was interrupted after `begin`. Nodes that run in the new generation keep their data. */
+/** The remaining steps after an interruption past `begin`. Nodes already in the new generation keep their data. */
 export function continueGeneration(says?: string): RolloutStep[] {
   return [
     checkHosts('majority'),
@@ -148,7 +148,7 @@ export function setLifecycle(
   { parts: { store }, cluster }: ClusterStepContext,
   lifecycle: StoredCluster['lifecycle'],
 ): void {
-  // The nodes of a new generation have the settings that were waiting.
+  // A new generation's nodes start with the pending settings applied.
   const applied = lifecycle === 'provisioned' && { lastApplied: undefined };
   store.putCluster({ ...store.cluster(cluster.clusterId), lifecycle, ...applied });
 }

@@ -2,8 +2,8 @@
 import type { SeedFile } from '../install/plan/desired.ts';
 
 /**
- * Clients must never see a revision twice, so it lies `bump` above both the seed's own and the `highest` that they are
- * known to have seen.
+ * Clients must never see a revision twice, so the first revision is `bump` above both the seed's revision and the
+ * `highest` revision that clients are known to have seen.
  */
 export function bumpSeedRevision(
   made: { readonly seed: Omit<SeedFile, 'revisionBump'>; readonly revision: number },

@@ -1,4 +1,4 @@
-/** Takes back the order of a restore or recovery whose generation has acknowledged nothing. */
+/** Rolls back a restore or recovery whose generation has acknowledged no write. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import type { StepResult } from '../../state/operations/operations.ts';
@@ -12,8 +12,8 @@ import { runOnNode, rollBackData } from './fence.ts';
 import { clusterBeforeReseed, generationIdOfOrder, orderReplacedBy } from './order.ts';
 
 /**
- * Makes the cluster from before the desired state again, puts its data back, and starts the nodes that ran. A host that
- * does not answer keeps its place in the order. `sayLeft`: sentences on what is left, after a space, or "".
+ * Restores the previous desired state and data, and starts the nodes that were running. An unreachable host remains in
+ * the stored request. `sayLeft`: describes the remaining work with a leading space, or returns "".
  */
 export function planRollback(order: ReseedOrder): {
   steps: ClusterStep[];
@@ -101,7 +101,7 @@ async function storeBefore(
   await seeds.discard(clusterId, order.generation.number);
 }
 
-/** Returns false if that failed. The other nodes are not kept down for it. */
+/** Returns false if this node's rollback failed. The other nodes are started regardless. */
 async function putBack({ parts, cluster, claim, log }: ClusterStepContext, order: ReseedOrder, member: StoredMember) {
   const { run } = claim;
   const work = async (): Promise<StepResult> => {

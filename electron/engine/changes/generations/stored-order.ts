@@ -1,6 +1,6 @@
 /**
- * What restores and recoveries do with their stored order. `phases.ts` stores it before the first node stops. Their
- * success ends it. After a failure it stays, to be continued or abandoned, unless no data was touched yet.
+ * Manages the stored request of a restore or recovery. `phases.ts` stores it before the first node stops, and success
+ * removes it. After a failure it remains, to be resumed or abandoned, unless no data was touched yet.
  */
 
 import { unfinishedReseed } from '../../monitoring/status/unfinished-order.ts';
@@ -11,10 +11,10 @@ import { stepResultOf } from '../runner/outcomes.ts';
 import { runNested } from '../runner/runner.ts';
 import { abandonGenerationChange } from './abandon.ts';
 
-/** Part of a plan. */
+/** Plan fields shared by restores and recoveries. */
 export const reseedPlanDefaults = { unfinished: 'ends', touches: REPLACES_DATA, onFailure: afterFailure } as const;
 
-/** Abandons the order under the lock of the change that has stored it. Returns the outcome. */
+/** Abandons the request under the lock of the change that has stored it. Returns the outcome. */
 export async function abandonUnderLock(work: ClusterStepContext, order: ReseedOrder): Promise<string> {
   const abandon = { clusterId: work.cluster.clusterId, order, signal: work.run.signal };
   return stepResultOf(await runNested(work, abandonGenerationChange, { order: abandon })).detail;

@@ -1,4 +1,4 @@
-/** Judges a change of a host: what refuses it, which clusters follow, and what the operator must know. Pure. */
+/** Evaluates a change to a host: reasons to refuse it, clusters to update, and warnings for the operator. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { clientAddressOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
@@ -30,18 +30,18 @@ export interface HostedCluster {
   readonly cluster: StoredCluster;
   readonly status: ClusterStatus;
   readonly conflicts: readonly Advice[];
-  /** This console has the key of its authority. */
+  /** This console has the cluster's CA key. */
   readonly hasKey: boolean;
   readonly unsignable: readonly Advice[];
-  /** New addresses need an apply, which would downgrade it. */
+  /** New addresses need an apply, which would downgrade the cluster. */
   readonly tooOld?: readonly Advice[];
-  /** Names of its other hosts that do not answer. */
+  /** Names of the cluster's other hosts that do not answer. */
   readonly away: readonly string[];
   /** Ids of the nodes that were stopped on purpose. */
   readonly stopped: ReadonlySet<string>;
 }
 
-/** `unfit`: why its nodes cannot use the wanted addresses. */
+/** `unfit`: why the host's nodes cannot use the requested addresses. */
 export type LoginAttempt =
   | {
       readonly facts: Pick<GatheredFacts['facts'], 'privilege'>;
@@ -60,11 +60,11 @@ export interface HostChangeFacts extends HostMove {
   readonly others: readonly StoredHost[];
 }
 
-/** Why a cluster cannot follow completely. */
+/** Why a cluster cannot be fully updated for the host change. */
 interface Behind {
   /** true: the cluster is not changed now. false: only hosts that do not answer are left out. */
   readonly waits: boolean;
-  /** null: there is nothing for it to do later either. */
+  /** null: the cluster needs no later update either. */
   readonly why: Advice | null;
 }
 
@@ -140,14 +140,14 @@ function refusalsOfLogin({ before, wanted, clusters, login }: HostChangeFacts): 
   return refusals;
 }
 
-/** null: the cluster follows completely. */
+/** null: the cluster can be fully updated now. */
 export function pendingClusterUpdate(
   facts: HostChangeFacts,
   { cluster, status, hasKey, away }: HostedCluster,
 ): Behind | null {
   const { before, wanted, moves } = facts;
   const { name } = cluster;
-  // A host can be changed beside an unfinished restore or recovery, which may need it at its new address.
+  // A host can be changed during an unfinished restore or recovery, which may need the host at its new address.
   const unfinished = blockingReseedAdvice(status);
   if (unfinished !== null) return { waits: true, why: joinAdvice([`${name} cannot be updated yet.`, unfinished]) };
   if (!moves && !hasKey) {

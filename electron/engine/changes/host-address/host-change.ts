@@ -1,6 +1,6 @@
 /**
- * Changes the settings of a host. The new login is tried first and must reach the same machine. Then each cluster with a
- * node there follows, by a change of its own. `host-change-plan.ts` judges the facts that are read here.
+ * Changes a host's settings. The new login is tested first and must reach the same machine. Then each cluster with a
+ * node on the host is updated by a separate change. `host-change-plan.ts` evaluates the facts that are read here.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { LimitFunction } from 'p-limit';
@@ -48,9 +48,9 @@ import { hostMovePreviewLines, type HostMove, hostMoveOf, portConflicts, hostMov
 import type { HomeFolderChange } from './other-home.ts';
 
 export interface HostChangeParts extends ProvisioningParts {
-  /** One at a time: a change of a host must see the operations that the previous one has started. */
+  /** Host changes run one at a time, because each must see the operations that the previous change started. */
   readonly hostChanges: LimitFunction;
-  /** Why the hosts of its peers would not reach its nodes at the wanted address. */
+  /** Why peers would be unable to reach the host's nodes at the requested address. */
   readonly closedPathsTo: (wanted: StoredHost, gathered: GatheredFacts) => Promise<string[]>;
 }
 
@@ -59,12 +59,12 @@ type Reader = ReadOnlyContext<HostChangeParts>;
 interface Order {
   readonly change: HostChange;
   readonly why: string | null;
-  /** The operation that asks, with the cluster whose lock it has. */
+  /** The calling operation, and the cluster whose lock it holds. */
   readonly whole?: { readonly clusterId: string | undefined; readonly asPart: AcceptedRisks } | undefined;
   readonly onFollowed?: (followed: Followed) => void;
 }
 
-/** The operations by which clusters follow, and why others do not follow yet. */
+/** The operations that update the host's clusters, and why other clusters are not updated yet. */
 interface Followed {
   readonly operations: Operation[];
   readonly waiting: Advice[];
@@ -77,7 +77,7 @@ interface Facts extends HostChangeFacts {
 interface FollowOrder extends Pick<ApplyOptions, 'says'> {
   readonly clusterId: string;
   readonly title: string;
-  /** Its node has other addresses or paths now. */
+  /** The addresses or paths of the cluster's node have changed. */
   readonly moves: boolean;
 }
 
@@ -106,7 +106,7 @@ export const propagateHostChange: Change<FollowOrder, ApplyFacts, ProvisioningPa
   },
 };
 
-/** It reserves no host, because one that is being rebooted may come back at another address. */
+/** Reserves no host, because a host that is rebooting may come back at another address. */
 const hostChange: Change<Order, Facts, HostChangeParts, null> = {
   name: 'hostChange',
   observe,
@@ -217,7 +217,7 @@ async function observeCluster(
   };
 }
 
-/** Once stored, such an address would stay among the node's former ones, and no certificate could be issued for it. */
+/** Once stored, an unsignable address would remain among the node's former addresses and block new certificates. */
 async function whyUnsignable(
   parts: Reader,
   { clusterId, name, settings }: StoredCluster,
@@ -238,7 +238,7 @@ function moved({ store }: Reader, member: StoredMember, wanted: StoredHost): Sto
   return withNewAddresses(member, nodeAddressesOf(wanted), isSettled);
 }
 
-/** The cluster is incomplete until it has followed, even if that never begins. */
+/** Marks the cluster as incomplete until it is updated for the move, even if that update never starts. */
 function storeMove(parts: Reader, member: StoredMember, wanted: StoredHost): void {
   const { store } = parts;
   store.putMember(moved(parts, member, wanted));
@@ -247,7 +247,7 @@ function storeMove(parts: Reader, member: StoredMember, wanted: StoredHost): voi
   if (isPending && cluster.lifecycle === 'provisioned') store.putCluster({ ...cluster, lifecycle: 'incomplete' });
 }
 
-/** Asks the cluster's other hosts, if it can follow now. */
+/** Contacts the cluster's other hosts, provided that the cluster can be updated now. */
 async function hostsAway({ hosts, store }: Reader, cluster: StoredCluster, move: HostMove): Promise<string[]> {
   if (unfinishedGeneration(cluster) !== null) return [];
   const others = store.listMembers(cluster.clusterId).filter(({ hostId }) => hostId !== move.before.hostId);
@@ -346,7 +346,7 @@ async function beginFollowing(
   { change, whole }: Order,
   facts: Facts,
 ): Promise<Followed> {
-  // Hosts behind this one may answer only now.
+  // Hosts that are reached through this host may have become reachable only now.
   const askAgain = async (one: HostedCluster) =>
     one.away.length === 0 ? one : { ...one, away: await hostsAway(parts, one.cluster, facts) };
   const now = await Promise.all(facts.clusters.map(askAgain));

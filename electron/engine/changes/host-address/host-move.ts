@@ -21,7 +21,7 @@ type Bound = Pick<GatheredFacts, 'ownAddress' | 'ownClientAddress'>;
 export interface HostMove {
   readonly before: StoredHost;
   readonly wanted: StoredHost;
-  /** The nodes are concerned. They may have these addresses on record already, if an interrupted change is repeated. */
+  /** The change affects the nodes. If an interrupted change is repeated, the new addresses may already be recorded. */
   readonly moves: boolean;
 }
 
@@ -31,7 +31,7 @@ export function hostMoveOf(before: StoredHost, given: Given, carried: readonly S
   const said = Object.entries(given)
     .filter(([, value]) => value !== undefined)
     .map(([field, value]) => [field, networkFields.some((one) => one === field) ? (value ?? undefined) : value]);
-  // A console that has adopted the cluster may log in at another address than the node's. The node keeps its own.
+  // After an adoption, the console's SSH address may differ from the node's address, which then stays unchanged.
   const other = carried.find(({ address }) => address !== nodeAddressesOf(before).address);
   const kept = isOfNetwork && other !== undefined && given.address === undefined && { peerAddress: other.address };
   const wanted = { ...before, ...hostAddressSchema.parse({ ...before, ...kept, ...Object.fromEntries(said) }) };

@@ -1,4 +1,4 @@
-/** Judges a new login whose home folder is not the one in which the host's nodes were installed. Pure. */
+/** Checks a new login whose home folder differs from the folder in which the host's nodes were installed. Pure. */
 import { HOST_ROOT } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredHost } from '../../state/store/records.ts';
@@ -7,9 +7,9 @@ import { quoteIfNeeded } from '../install/plan/obstacles.ts';
 export interface HomeFolderChange {
   readonly was: string;
   readonly is: string;
-  /** All of the host's nodes are installed in the new one. */
+  /** All of the host's nodes are installed in the new home folder. */
   readonly hasNodes: boolean;
-  /** The present login still works, and finds a node in the old one. */
+  /** The present login still works, and finds a node in the old home folder. */
   readonly isOldInUse: boolean;
   /** The host has another machine id. */
   readonly isReinstalled: boolean;

@@ -1,4 +1,4 @@
-/** The steps that bring a cluster's nodes their certificates. Nodes that are down are started with them. */
+/** The steps that deliver certificates to a cluster's nodes, and start the nodes that are down. */
 import {
   formatDuration,
   formatList,
@@ -38,8 +38,7 @@ export function certificateHosts(all: readonly NodeOnHost[]): CertificateHosts {
 }
 
 /**
- * `authority`: the one that will sign, null for a new one. Fails with `wrongClock`, and with the first host's error if
- * none answers.
+ * `authority`: the signing CA, or null for a new CA. Fails with `wrongClock`, or the first error if no host answers.
  */
 export function checkClocks(to: FileRecipients, authority: string | null): ClusterStep {
   const run = async (work: ClusterStepContext) => {
@@ -74,9 +73,9 @@ export function checkClocks(to: FileRecipients, authority: string | null): Clust
 }
 
 interface Installation {
-  /** Begins the titles of its steps and rows. */
+  /** The prefix of the step and row titles. */
   readonly stage: string;
-  /** Its line in the preview. */
+  /** The stage's line in the preview. */
   readonly says: string;
   readonly renews: RenewalPolicy;
   /** Clients cannot connect anyway, and a restarted node would find no peer that it can trust. */
@@ -139,7 +138,7 @@ function notLoaded({ parts, cluster }: ClusterStepContext, { member, host }: Nod
   });
 }
 
-/** Its old files may be the reason that it is down. */
+/** The node may be down because of its old certificates. */
 async function start(work: ClusterStepContext, one: NodeOnHost, down: CertificateHosts['down']): Promise<StepResult> {
   const { parts, cluster, run } = work;
   const { name, nodeId } = one.member;

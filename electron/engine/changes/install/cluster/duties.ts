@@ -52,7 +52,7 @@ interface DutiesEdit {
   readonly outcome: (edited: WantedDuties) => string;
 }
 
-/** With their secrets. null: there are none. */
+/** Returns the duties with their secrets. null: the cluster has no duties. */
 export function storedDuties({ store, keysOf }: Pick<ProvisioningParts, 'store' | 'keysOf'>, clusterId: string) {
   return loadDuties(keysOf(clusterId).dir, store.cluster(clusterId));
 }
@@ -98,7 +98,7 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
         async run(work) {
           const file = await store(work, edit, await newest(work, nodes));
           Object.assign(stored, { text: serializeDuties(file), revision: file.duties.revision });
-          // Other consoles take the duties that the record names.
+          // Other consoles import the duties that the record names.
           await work.claim.recordProgress();
         },
       },

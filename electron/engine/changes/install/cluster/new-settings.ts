@@ -1,4 +1,4 @@
-/** Holds the settings that wait for an apply against what the nodes store and serve now. */
+/** Checks pending settings against what the nodes currently store and serve. */
 import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { DEFAULT_MAX_CONNECTIONS } from '../../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { formatBytes, formatDuration } from '../../../../../cluster-node/shared/contract/common/wording.ts';
@@ -63,6 +63,6 @@ export function settingRefusals(
 export async function observeSettings({ nodes }: ClusterContext, cluster: StoredCluster, signal?: AbortSignal) {
   const { clusterId, settings, lastApplied } = cluster;
   if (lastApplied === undefined && settings?.quotaBytes === undefined) return [];
-  // An engine that has just started has heard no node yet.
+  // An engine that has just started has no samples from the nodes yet.
   return settingRefusals(await awaitReports(nodes, { clusterId, signal }, (now) => isServing(now) !== null), cluster);
 }

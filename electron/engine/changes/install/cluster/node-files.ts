@@ -1,6 +1,6 @@
 /**
- * The step that brings running nodes files which they follow: certificates, trust or duties. It writes only those,
- * whatever else is pending, and needs no quorum. A host that fails is left out with its reason, and the others go on.
+ * The step that delivers files which running nodes reload: certificates, trust or duties. It writes only those files,
+ * whatever else is pending, and needs no quorum. A host that fails is skipped with a reason; the others continue.
  */
 import { asSentence } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
@@ -38,10 +38,10 @@ export function observeNodes({ store, hosts }: Pick<ProvisioningParts, 'store' |
   return { cluster, nodes: store.listMembers(id).map((member) => ({ member, host: hosts.get(member.hostId) })) };
 }
 
-/** The nodes that one change brings files to. A node that is left out stays so for all later steps. */
+/** The nodes to which a change delivers files. Once a node is skipped, all later steps skip it too. */
 export interface FileRecipients {
   readonly all: readonly NodeOnHost[];
-  /** Each with its error. */
+  /** The skipped nodes, each with its error. */
   readonly leftOut: Map<NodeOnHost, unknown>;
 }
 
@@ -79,23 +79,23 @@ type Sample = NonNullable<MemberStatus['sample']>;
 
 interface NodeFiles {
   readonly resourcesIn: (place: HostPaths) => HostResource[];
-  /** What the node reports once it uses them. */
+  /** The version that the node reports once it has loaded the files. */
   readonly version: string | number;
 }
 
-/** `earlierRelease`: it does not follow these files. `notSeen`: it reports others, or nothing, until the timeout. */
+/** `earlierRelease`: the node cannot reload these files. `notSeen`: it did not report the new version in time. */
 export type FileLoadResult = 'loaded' | 'down' | 'earlierRelease' | 'notSeen';
 
 interface Delivery {
   readonly title: string;
   readonly says: string;
   readonly to: FileRecipients;
-  /** Without `write`, one row stands for both. */
+  /** Without `write`, the `load` row covers both writing and loading. */
   readonly rows: { readonly write?: string; readonly load: string };
   readonly filesOf: (work: ClusterStepContext, member: StoredMember) => NodeFiles | Promise<NodeFiles>;
   /** undefined: the node is of an earlier release. */
   readonly versionIn: (sample: Sample) => NodeFiles['version'] | undefined;
-  /** An error leaves the node out. */
+  /** If this throws, the node is skipped. */
   readonly judge: (
     work: ClusterStepContext,
     one: NodeOnHost,
@@ -103,7 +103,7 @@ interface Delivery {
   ) => StepResult | Promise<StepResult>;
 }
 
-/** Writes the files on the hosts, and sees the nodes load them. */
+/** Writes the files on the hosts, and waits for the nodes to load them. */
 export function deliverFiles({ title, says, to, rows, filesOf, versionIn, judge }: Delivery): ClusterStep {
   return {
     title,
@@ -142,7 +142,7 @@ async function writeOnHost(
   const call = { login: loginFor(cluster, host), signal, log, what: `update ${what}` };
   await parts.port.run(applySteps, input, call).catch((error: unknown) => {
     const failure = scriptFailure(error, { host: host.name, what });
-    // A host that has come back since the lock was taken never had it, so no other console need be at work.
+    // A host that returned after the lock was acquired was never locked, so this need not mean another console.
     throw failureOf(failure).kind === 'lockLost' && claim.guardOn({ host, place }) === null ? notLocked(host) : failure;
   });
 }

@@ -50,7 +50,7 @@ export const skipStoppedNodes: RolloutStep = {
   title: 'Leave nodes alone that were stopped on purpose',
   risk: 'none',
   async run(rollout) {
-    // A restore or recovery starts every node, and so does what finishes it.
+    // A restore or recovery starts every node, and so does the apply that completes it.
     if (rollout.cluster.beginnings?.at(-1)?.hasServed === false) return;
     const purpose = stoppedOnPurpose(rollout.parts, rollout.cluster.clusterId);
     rollout.stopped = rollout.hosts.filter((one) => one.mustStart && purpose.has(one.desired.member.nodeId));
@@ -117,7 +117,7 @@ export const restartNodes = (done: readonly string[]): RolloutStep => ({
   },
 });
 
-/** Comes before the hosts are checked again, which forgets the steps. Nodes that stay behind do not fail a repair. */
+/** Runs before the hosts are rechecked, which discards the planned steps. Lagging nodes do not fail a repair. */
 export const awaitCertificates: RolloutStep = {
   title: 'Wait until the nodes that were not restarted have read their new certificates',
   risk: 'none',

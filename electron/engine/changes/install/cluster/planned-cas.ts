@@ -13,10 +13,10 @@ import type { StoredMember } from '../../../state/store/records.ts';
 import type { ClusterDraft } from '../plan/plan-record.ts';
 
 interface Nodes {
-  /** Those that need a new certificate. */
+  /** The members that need a new certificate. */
   readonly members: readonly NodeAddresses[];
   readonly tlsSans: readonly string[] | undefined;
-  /** Missing: it does not exist yet. */
+  /** Omitted if the cluster does not exist yet. */
   readonly cluster?: string;
   readonly nowUnixMs: number;
 }

@@ -63,7 +63,7 @@ import { observeSettings, settingLossWarnings } from './new-settings.ts';
 import { plannedCas, signingRefusals } from './planned-cas.ts';
 import { hasStoppedWriting } from './some-hosts.ts';
 
-/** With its defaults. */
+/** The request with its defaults filled in. */
 export type ParsedClusterRequest = z.output<typeof clusterRequestSchema>;
 
 const PLANS = 'plan';
@@ -148,7 +148,7 @@ export function withVersions(parts: ClusterContext, cluster: StoredCluster): Sto
   return { ...cluster, runtimeVersion, releaseVersion: nodeBundleVersion };
 }
 
-/** The wanted state of each host, with existing keys. */
+/** The desired state of each host, with existing keys. */
 export async function desiredHostsOf(
   { hosts, store, keysOf, seeds, nodes }: ClusterContext,
   cluster: StoredCluster,
@@ -175,9 +175,9 @@ export async function desiredHostsOf(
   );
 }
 
-/** Ids of the nodes that the cluster has not taken in. They would fail their clients, so an apply does not start them. */
+/** Ids of the nodes that have not joined the cluster. They cannot serve clients, so an apply does not start them. */
 async function nodesOutside(nodes: ClusterContext['nodes'], { clusterId }: StoredCluster): Promise<string[]> {
-  // An engine that has just started has heard no node yet.
+  // An engine that has just started has no samples from the nodes yet.
   const status = await awaitReports(nodes, { clusterId }, (now) => isServing(now) !== null);
   const members = isServing(status) ? status.members : [];
   return members.filter(({ standing }) => standing === 'outside').map(({ nodeId }) => nodeId);
@@ -223,7 +223,7 @@ async function judge(parts: ClusterContext, request: ParsedClusterRequest) {
   return { ...judged, refusals: [...judged.refusals, ...elsewhere] };
 }
 
-/** A host has one agent, which only manages one place. */
+/** A host has one agent, which only manages one installation mode. */
 export function installModeConflicts(
   { hosts, store }: ClusterContext,
   hostId: string,
@@ -300,7 +300,7 @@ export function clusterOfDraft(
   };
 }
 
-/** `release`: the stored one of a cluster that exists. */
+/** `release`: the stored release of an existing cluster. */
 async function planOnHosts(
   parts: ClusterContext,
   judged: PreliminaryPlan,

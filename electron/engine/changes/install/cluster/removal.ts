@@ -1,4 +1,6 @@
-/** Destroys a cluster, or continues that. Members leave the store as soon as their hosts are clean, and the keys last. */
+/**
+ * Destroys a cluster, or resumes doing so. Each member is deleted once its host is clean; the keys are deleted last.
+ */
 import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { forgetHostAdvice } from '../../../hosts/registry/host-in-use.ts';
@@ -21,7 +23,7 @@ import { type ClusterStepContext, type ProvisioningParts, stepNamesForHosts, CLU
 
 interface Facts {
   readonly before: StoredCluster;
-  /** Also those that were removed and still have files. */
+  /** Includes removed nodes that still have files on their hosts. */
   readonly nodes: readonly NodeOnHost[];
 }
 
@@ -105,8 +107,8 @@ export async function forgetCluster({ store, seeds, keysOf }: ClusterContext, cl
 }
 
 /**
- * Each host goes its own way, so that one that fails does not hold up the others. Adds to `proofs`. Throws FailureError
- * `incomplete` with what remains.
+ * Cleans the hosts independently, so that a failing host does not block the others. Adds to `proofs`. Throws
+ * FailureError `incomplete` with what remains.
  */
 async function takeAllOff({ parts, cluster, claim, run, log }: ClusterStepContext, proofs: string[]): Promise<void> {
   const { clusterId } = cluster;
@@ -115,7 +117,7 @@ async function takeAllOff({ parts, cluster, claim, run, log }: ClusterStepContex
     .map((member) => new HostApply(parts, desiredRemoval(parts, cluster, member), { run, log, fence: claim.fence }));
   try {
     await mapHostsInParallel([...Map.groupBy(nodes, (one) => one.desired.host.hostId).values()], async (onHost) => {
-      // If a host has two nodes, the second one also removes the files that both used.
+      // If a host has two nodes, removing the second also removes the files that both used.
       for (const one of onHost) proofs.push(...(await takeOff(parts, one)));
     });
   } catch (error) {
@@ -131,13 +133,13 @@ async function takeAllOff({ parts, cluster, claim, run, log }: ClusterStepContex
   }
 }
 
-/** Returns the proof, if there is one. */
+/** Returns the result of `verifyHostClean`, if any. */
 async function takeOff(parts: ClusterContext, one: HostApply): Promise<string[]> {
   const { store } = parts;
   await one.check();
   await one.remove((phase) => {
     const now = store.cluster(one.desired.cluster.clusterId);
-    // Stopped nodes need an apply. Deleted data leaves no way back.
+    // An apply can bring stopped nodes back, but deleting data cannot be undone.
     if (now.beforeDestroy)
       store.putCluster({ ...now, beforeDestroy: phase === 'Stop node' ? 'incomplete' : undefined });
   });

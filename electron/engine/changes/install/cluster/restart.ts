@@ -14,7 +14,7 @@ interface Facts {
   readonly nodes: readonly NodeOnHost[];
   /** The nodes that an interrupted run has restarted, and that work now. */
   readonly skipped: readonly StoredMember[];
-  /** As far as the status tells. The hosts are asked before the first restart. */
+  /** The pending changes according to the status. The hosts themselves are checked before the first restart. */
   readonly pending: readonly Pending[];
 }
 
@@ -70,7 +70,7 @@ function headOf(cluster: StoredCluster) {
   return { kind: 'clusterRestart', title: `Restart ${cluster.name}`, cluster, lock: 'majority', touches } as const;
 }
 
-/** A restart must not apply a plan on the way. It does replace a missing supervisor. */
+/** A restart must not apply pending changes as a side effect. It does replace a missing supervisor. */
 export const refusePendingChanges: RolloutStep = {
   title: 'Refuse pending changes',
   risk: 'none',

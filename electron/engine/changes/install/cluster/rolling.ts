@@ -59,7 +59,7 @@ export async function restartOneByOne(port: NodePort, rolling: RollingRestart, r
       run.signal.throwIfAborted();
       const node = next(found, left);
       const stop = { ...restarts, nodeId: node.member.nodeId };
-      // Even where writes may stop, a node that is about to work again can prevent that.
+      // Even if an outage was accepted, waiting for a node that is about to recover can avoid it.
       if (consent.outage && !needsEveryVoter(found))
         await checkStop(port, { ...stop, consent: { ...consent, outage: false } }).catch(() => undefined);
       const status = await checkStop(port, stop);
@@ -81,7 +81,7 @@ export async function restartOneByOne(port: NodePort, rolling: RollingRestart, r
   }
 }
 
-/** The status once it shows a leader, or once waiting for one is in vain. */
+/** Returns the status once it shows a leader, or once there is no point in waiting for a leader. */
 async function leaderAwaited(port: NodePort, clusterId: string, { signal }: OperationRun): Promise<ClusterStatus> {
   const wait = { clusterId, timeoutMs: timeoutsMs.election, signal };
   const status = await waitWhileProgressing(port, wait, (now) =>
@@ -140,9 +140,9 @@ function isUnavoidable(status: ClusterStatus): boolean {
   return needsEveryVoter(status) || status.leader === null;
 }
 
-/** True if the node is cut off, so its recovery could not be seen with any files. */
+/** True if the node is cut off from its peers, so that it would not recover with either the old or the new files. */
 function isKeptOut(status: ClusterStatus, { member: { memberSlot, nodeId } }: NodeRestart): boolean {
-  // A fault is known a moment before the node is seen to suffer from it.
+  // An injected fault is known shortly before its effect appears in the node's samples.
   const reached = status.voters.filter((other) => status.cut.bothDirections(memberSlot, other));
   if (reached.length < status.quorumSize) return true;
   return !status.working.includes(memberSlot) && isCutByFault(memberOf(status, nodeId), status);
@@ -174,7 +174,7 @@ async function restart(port: NodePort, at: { clusterId: string; node: NodeRestar
   });
 }
 
-/** Undoes the restarts, last one first. Returns the failure with the result of that. */
+/** Undoes the restarts in reverse order. Returns the original failure, extended by the rollback's result. */
 async function allBack(
   port: NodePort,
   at: { restarts: Restarts; restarted: readonly NodeRestart[]; left: readonly NodeRestart[]; error: unknown },
@@ -231,7 +231,7 @@ async function restartBack(
     });
   };
   try {
-    // A node that does not run is only started, and the cluster may need just that.
+    // A stopped node is merely started, which may be exactly what the cluster needs.
     if (service !== null && service.pid === null) await work();
     else {
       await checkStop(port, stop);

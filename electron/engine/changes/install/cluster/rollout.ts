@@ -35,9 +35,9 @@ export interface Rollout extends ClusterStepContext {
   away: readonly HostApply[];
   /** Hosts that are left out because they have lost their nodes. */
   emptied: readonly HostApply[];
-  /** Those of `hosts` whose nodes stay stopped. */
+  /** The subset of `hosts` whose nodes stay stopped. */
   stopped: readonly HostApply[];
-  /** Those of `hosts` whose nodes were not seen to load their new certificates. */
+  /** The subset of `hosts` whose nodes were not seen to load their new certificates. */
   behind: readonly HostApply[];
   /** The hosts hold the cluster's current record. */
   isRecorded: boolean;
@@ -50,7 +50,7 @@ type Target = (work: ClusterStepContext) => {
   readonly members?: readonly StoredMember[];
 };
 
-/** Puts a step in front of these that makes their `Rollout`, without contacting a host. `rollout` is known after it. */
+/** Prepends a step that creates the `Rollout` without contacting a host. `rollout` is available after that step. */
 export function onAllHosts(steps: readonly RolloutStep[], target?: Target) {
   const [rollout, handOn] = sharedStepValue<Rollout>();
   const open = async (work: ClusterStepContext) => {

@@ -18,7 +18,7 @@ export const refuseWipedHosts = (before: StoredCluster): RolloutStep => ({
   },
 });
 
-/** For a generation that is continued, since no node can be replaced before it serves. */
+/** Used when resuming a generation, because no node can be replaced until the generation serves. */
 export const skipWipedHosts: RolloutStep = {
   title: 'Leave out the voters that have lost their data',
   risk: 'none',

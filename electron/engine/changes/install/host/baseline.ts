@@ -81,10 +81,7 @@ function capture(port: HostReader, request: BaselineRequest, input: BaselineInpu
   return port.read(captureHost, input, { login: loginFor({ place: request.place.name }, request) });
 }
 
-/**
- * Takes the capture. If there is one already, only adds missing folders. `isUntouched`: Synod has not changed the
- * host yet.
- */
+/** Captures the baseline, or adds missing folders to an existing baseline. `isUntouched`: Synod has changed nothing. */
 export async function saveHostBaseline(
   parts: ClusterContext,
   request: BaselineRequest & { nowUnixMs: number; isUntouched: boolean },
@@ -130,10 +127,10 @@ export async function compareWithBaseline(
   const before = store.getDocument(CAPTURES, request.hostId, captureSchema);
   if (before === null || before.place !== request.place.name) return null;
   const found = await capture(port, request, { whole: request, folders: foldersIn(before, request) });
-  // Captures of earlier releases say nothing of lingering.
+  // Baselines from earlier releases do not record systemd lingering.
   const isLinger = (line: string) => line.startsWith('linger ');
   const now = before.lines.some(isLinger) ? found : found.filter((line) => !isLinger(line));
-  // They also list all units, which takes systemd half a second. Whether a unit is enabled shows in /etc anyway.
+  // Old baselines also list all units, which takes systemd half a second. /etc shows whether a unit is enabled anyway.
   const then = before.lines.filter((line) => !/^unit (?!synod)/.test(line));
   const [was, is] = [new Set(then), new Set(now)];
   return {

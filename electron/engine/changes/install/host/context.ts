@@ -7,7 +7,7 @@ import type { ReadOnlyContext } from '../../runner/change.ts';
 import type { SeedSnapshots } from './seeds.ts';
 import type { ProgramUploader } from './program-uploader.ts';
 
-/** For previews, and for everything else that only looks at a cluster's hosts. */
+/** For previews, and for everything else that only inspects a cluster's hosts. */
 export interface ClusterContext extends ReadOnlyContext<LiveContext> {
   readonly uploader: ProgramUploader;
   readonly seeds: SeedSnapshots;

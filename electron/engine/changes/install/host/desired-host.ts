@@ -3,7 +3,7 @@ import type { NodeKeys } from '../../../state/certificates/node-keys.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../../state/store/records.ts';
 import type { SeedFile } from '../plan/desired.ts';
 
-/** The wanted state of a host for one node. */
+/** The desired state of a host for one node. */
 export interface DesiredHost {
   readonly intent: 'present' | 'gone';
   readonly host: StoredHost;
@@ -22,6 +22,6 @@ export interface DesiredHost {
   readonly staysStopped?: boolean;
   /** The node is being added to a running cluster. */
   readonly isNewcomer?: boolean;
-  /** What another node, which is removed first, still takes up: its ports, and space on the disk for the data. */
+  /** The ports and disk space that are freed by removing another node first. */
   readonly freed?: { readonly ports: readonly number[]; readonly bytes: number };
 }

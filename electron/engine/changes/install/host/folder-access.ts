@@ -1,4 +1,4 @@
-/** Finds out whether a node in the system place can get at a data folder. Its unit and its user both limit that. */
+/** Checks whether a node in `system` mode can access a data folder. Both its unit and its user restrict access. */
 import { SYSTEM_USER } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { ReadingScript } from '../../../hosts/port/script.ts';
 import { shellQuote } from '../../../hosts/ssh/basics/shell-command.ts';
@@ -11,7 +11,7 @@ export interface FolderAccessProblem {
   readonly path: string;
 }
 
-/** For root. null: the node can use the folder. */
+/** Runs as root. null: the node can use the folder. */
 export const checkFolderAccess: ReadingScript<string, FolderAccessProblem | null> = {
   name: 'closedFolder',
   effect: 'reads',
@@ -20,8 +20,8 @@ export const checkFolderAccess: ReadingScript<string, FolderAccessProblem | null
 };
 
 /**
- * Shell lines for root. They change nothing. Links count on both sides: /data may lead into /home, and /home to
- * /var/home. A folder with an access list counts as open.
+ * A read-only script for root. It checks both ends of symlinks: /data may lead into /home, and /home to /var/home. A
+ * folder with an ACL counts as accessible.
  */
 export function folderAccessScript(folder: string): string {
   return `folder=${shellQuote(folder)}

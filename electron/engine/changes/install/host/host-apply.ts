@@ -1,6 +1,6 @@
 /**
- * Applies the plan for one node on one host: looks, plans, executes the steps phase by phase, and looks again. Used
- * both to install and to remove a node. If the connection breaks, reconnects and plans the remaining steps again.
+ * Applies the plan for one node on one host: inspects, plans, executes the steps phase by phase, and inspects again.
+ * Used both to install and to remove a node. If the connection breaks, reconnects and plans the remaining steps again.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pluralize, formatBytes } from '../../../../../cluster-node/shared/contract/common/wording.ts';
@@ -72,7 +72,7 @@ export class HostApply {
     return this.#desired;
   }
 
-  /** The last look with its plan. Throws Error before the first look. */
+  /** The latest inspection of the host, with its plan. Throws Error before the first inspection. */
   get inspected(): InspectedHost {
     if (this.#inspected === null) throw new Error('the host was not looked at yet');
     return this.#inspected;
@@ -115,7 +115,7 @@ export class HostApply {
     throw new FailureError(isMidway ? obstacle : asFailureBeforeChanges(obstacle));
   }
 
-  /** Plans again without a new look: with keys that were created meanwhile, or for a node that is not to start. */
+  /** Replans without inspecting the host again: with newly created keys, or for a node that must not start. */
   async planWith(change: Partial<Pick<DesiredHost, 'keys' | 'staysStopped'>>): Promise<void> {
     this.#desired = { ...this.#desired, ...change };
     this.#inspected = await replanHost(this.#parts, this.#desired, this.inspected);
@@ -126,7 +126,7 @@ export class HostApply {
     this.#desired = desired;
   }
 
-  /** With new facts, because the node's ports may have become free. */
+  /** Gathers the host's facts again, because the node's ports may have become free. */
   async recheck(): Promise<void> {
     const gathered = await this.#parts.port.gather(this.#desired.host.hostId, this.#run.signal, { again: true });
     this.#inspected = { ...this.inspected, gathered };
@@ -144,7 +144,7 @@ export class HostApply {
     });
   }
 
-  /** Starts the node with the files that it has. Needs no look. Throws FailureError. */
+  /** Starts the node with the files that it has. Needs no inspection. Throws FailureError. */
   async startAsItIs(): Promise<void> {
     await this.#startingStep('Start node', async () => {
       await this.wakeAgent();
@@ -167,7 +167,7 @@ export class HostApply {
     return phase !== 'Start node' && (phase !== 'System user' || this.#desired.cluster.place === 'system');
   }
 
-  /** Removes the node from the host. `beforePhase` is told of each phase first. Throws FailureError. */
+  /** Removes the node from the host. `beforePhase` is called before each phase. Throws FailureError. */
   async remove(beforePhase?: (phase: (typeof removalPhases)[number]) => void): Promise<void> {
     for (const phase of removalPhases) {
       beforePhase?.(phase);
@@ -199,7 +199,7 @@ export class HostApply {
     return changed === 0 ? 'nothing to do' : `${changed} changed, ${all} checked`;
   }
 
-  /** Executes the steps of a phase. If the connection breaks, looks again and continues with the remaining steps. */
+  /** Executes a phase's steps. If the connection breaks, inspects the host again and runs the remaining steps. */
   async #resuming(phase: HostPhase, work: (steps: readonly HostStep[]) => Promise<void>): Promise<void> {
     for (let tried = 1; ; tried++) {
       try {
@@ -287,7 +287,9 @@ export class HostApply {
     });
   }
 
-  /** Asks the agent to start or restart the node, within a row. Needs no look. Throws FailureError, AgentError. */
+  /**
+   * Asks the agent to start or restart the node, within a row. Needs no inspection. Throws FailureError, AgentError.
+   */
   async ask(call: 'start' | 'restart'): Promise<StepResult> {
     const { cluster, member, host } = this.#desired;
     const at = { clusterId: cluster.clusterId, nodeId: member.nodeId, hostId: host.hostId };
@@ -328,8 +330,8 @@ export class HostApply {
   }
 
   /**
-   * Looks again. Anything that is not as wanted is a failure, even if all steps succeeded. Throws FailureError
-   * `stateMismatchFailure`, `residue`.
+   * Inspects the host again. Any difference from the desired state is a failure, even if all steps succeeded. Throws
+   * FailureError `stateMismatchFailure`, `residue`.
    */
   async verify(): Promise<void> {
     await this.#step('Verify', async () => {

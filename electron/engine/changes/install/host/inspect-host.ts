@@ -164,7 +164,7 @@ function versionsOfOthers(store: FleetStore, member: StoredMember): string[] {
   });
 }
 
-/** Plans again for a different wanted state, without examining the host again. */
+/** Plans again for a different desired state, without examining the host again. */
 export async function replanHost(
   parts: ClusterContext,
   desired: DesiredHost,
@@ -177,7 +177,7 @@ export async function replanHost(
   return { ...inspected, resources, steps: planHost(resources, observed) };
 }
 
-/** The wanted state, which keeps a configuration file that is as good as the one that would replace it. */
+/** The desired state, adjusted to keep an existing configuration file that is equivalent to the new file. */
 function desiredGiven(store: FleetStore, input: DesiredStateInput, observed: ObservedHost): HostResource[] {
   const node = input.place.node(input.member.nodeId);
   const config = observed.contents.get(node.config);
@@ -221,7 +221,7 @@ function rememberDigests(
   if (JSON.stringify(seen) !== JSON.stringify(known)) store.putDocument(DIGESTS, hostId, seen);
 }
 
-/** For a file whose digest the host has just computed, so that the next look does not read it again. */
+/** Caches a digest that the host has just computed, so that the next inspection does not read the file again. */
 export function rememberDigest(store: FleetStore, hostId: string, file: KnownDigest): void {
   const others = (store.getDocument(DIGESTS, hostId, digestsSchema) ?? []).filter(({ path }) => path !== file.path);
   store.putDocument(DIGESTS, hostId, [...others, file]);

@@ -1,4 +1,4 @@
-/** Works out what a node still needs of its host after a look at it, and has that judged. */
+/** Derives from a host's inspection what a node still requires, and checks the host against those requirements. */
 import { isDeepStrictEqual } from 'node:util';
 import type { HostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { listenAddressesOf } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
@@ -33,7 +33,7 @@ interface Seen extends InstallObservation {
   readonly dataDir: string;
 }
 
-/** What a look has to ask beside the node's files. */
+/** What an inspection must check in addition to the node's files. */
 export function fitnessChecksFor({
   cluster,
   member,
@@ -83,7 +83,7 @@ export function fitnessFindingsFor(store: FleetStore, desired: DesiredHost, seen
   ];
 }
 
-/** An interrupted replacement on one host leaves two members with the same ports. Only that change can take the old one out. */
+/** An interrupted same-host replacement leaves two members on the same ports. Only resuming it removes the old node. */
 function replacedFinding(
   store: FleetStore,
   { cluster, member, host, isNewcomer, members }: DesiredHost,
@@ -109,7 +109,7 @@ function replacedFinding(
   };
 }
 
-/** Only a new cluster is refused for these. One that exists must remain repairable, so its plan only warns. */
+/** These findings refuse only a new cluster. An existing cluster must remain repairable, so its plan only warns. */
 function surroundings({ host, member }: DesiredHost, seen: Seen, isNew: boolean): CheckFinding[] {
   const { place, gathered } = seen;
   // The facts are about the host's addresses.
@@ -128,7 +128,7 @@ function surroundings({ host, member }: DesiredHost, seen: Seen, isNew: boolean)
 interface Folders {
   readonly programs: FolderRequirement;
   readonly data: (FolderRequirement & { readonly exists: boolean }) | null;
-  /** Where a backup is put before the node reads it, if that is neither of the two. */
+  /** The folder that holds a backup until the node reads it, if that is neither the program nor the data folder. */
   readonly state: FolderRequirement | null;
 }
 

@@ -19,7 +19,7 @@ export function failedInTls(error: unknown): boolean {
 
 const codeOf = (cause: unknown) => (cause as NodeJS.ErrnoException | undefined)?.code ?? '';
 
-/** `renew`: the cluster's way to new certificates. */
+/** `renew`: the advice for renewing this cluster's certificates. */
 export function notServingError(member: Asked, cause: unknown, renew: Remedy): FailureError {
   return new FailureError(
     {

@@ -10,11 +10,11 @@ import registryUrl from 'registry-url';
 import { Parser, type ReadEntry } from 'tar';
 import type { RuntimePackage } from '../../../state/computer/host-runtime.ts';
 
-/** A slow line may take as long as it needs, but not fall silent for longer than this. */
+/** A slow download may take any amount of time, but must not stall for longer than this. */
 const SILENT_MS = 60_000;
 const MAX_REDIRECTS = 5;
 
-/** null: npm's registry is no URL. */
+/** null: npm's registry is not a URL. */
 export function downloadUrl({ name, version }: RuntimePackage): URL | null {
   return URL.parse(`${name}/-/${name}-${version}.tgz`, registryUrl());
 }

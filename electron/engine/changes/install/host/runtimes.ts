@@ -20,7 +20,7 @@ export interface FileDigest {
 }
 
 const ASIDE = '.fetching-';
-/** A download that still runs, perhaps in another console, is never silent for so long. */
+/** An active download, even another console's, never goes this long without writing. */
 const ABANDONED_MS = 600_000;
 
 export class HostRuntimes {
@@ -38,7 +38,9 @@ export class HostRuntimes {
     return pinned ? { digest: pinned.sha256, bytes: pinned.bytes } : this.factsOf(installed ?? '');
   }
 
-  /** A file that has the digest now. Throws FailureError `wrongArchitecture`, `noRuntime`. */
+  /**
+   * Returns the path of a runtime file with a verified digest. Throws FailureError `wrongArchitecture`, `noRuntime`.
+   */
   async pathFor(machine: string, host: string): Promise<string> {
     const { pinned, installed } = this.#sourcesOf(machine, host);
     if (pinned === undefined) return installed ?? '';
@@ -86,7 +88,7 @@ export class HostRuntimes {
     return { digest: await digest, bytes: size };
   }
 
-  /** At least one of the two is there. */
+  /** At least one of the two sources exists. */
   #sourcesOf(machine: string, host: string): { pinned: RuntimePackage | undefined; installed: string | undefined } {
     const architecture = runtimeArchitectures[machine] ?? '';
     const { runtimes, runtimePackages } = this.#resources;
@@ -113,7 +115,7 @@ function explained(
     };
   const why = `${isBrought ? `${brought} cannot be used` : 'The download failed'}: ${message}.`;
   if (url === null) return { why, nextStep: `Correct npm's setting "registry", or save the package as ${brought}` };
-  // Without a login that the registry's address may hold.
+  // Omits any credentials in the registry's URL.
   const address = `${url.origin}${url.pathname}`;
   return { why, nextStep: `Download ${address} on a computer with network access, save it here as ${brought}` };
 }
@@ -128,7 +130,7 @@ async function removeAbandoned(folder: string): Promise<void> {
   await Promise.allSettled(names.filter((name) => name.startsWith(ASIDE)).map((name) => remove(join(folder, name))));
 }
 
-/** The file gets its name only when it is whole and has the digest. */
+/** The file gets its final name only when it is complete and its digest matches. */
 async function install(pinned: RuntimePackage, path: string, write: (to: string) => Promise<void>): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
   const aside = await mkdtemp(join(dirname(path), ASIDE));

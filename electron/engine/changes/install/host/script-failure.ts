@@ -5,7 +5,7 @@ import { FailureError, type FailureFacts } from '../../../state/failures/failure
 import { LOCK_LOST_EXIT_CODE } from './lock-fence.ts';
 import { FOREIGN_FILE_EXIT_CODE } from './step-script.ts';
 
-/** `what`: the files or the node that the script worked on. Other errors than its own are returned as they are. */
+/** `what`: the files or the node that the script worked on. Errors that are not the script's are returned unchanged. */
 export function scriptFailure(error: unknown, { host, what }: { host: string; what: string }): unknown {
   if (!(error instanceof SshError) || error.kind !== 'commandFailed') return error;
   const { exitCode, stderr } = error;

@@ -1,6 +1,7 @@
 /**
- * Snapshots that clusters and their generations begin with. The store says which one, and the file is in the folder of
- * the cluster's keys until all nodes have started with it. So an interrupted restore can continue without the backup.
+ * Snapshots that clusters and their generations begin with. The store identifies the snapshot, and the file is in the
+ * folder of the cluster's keys until all nodes have started with it. So an interrupted restore can continue without the
+ * backup.
  */
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync } from 'node:fs';
@@ -20,7 +21,7 @@ import type { DesiredHost } from './desired-host.ts';
 const SEEDS = 'seed';
 
 export class SeedSnapshots {
-  /** Restores as new begin one at a time. Equal plans have the same cluster id, and so the same file. */
+  /** Restores into new clusters start one at a time, because equal plans share a cluster id, and so a seed file. */
   readonly newClusters = pLimit(1);
   readonly #store: FleetStore;
   readonly #clustersDir: string;
@@ -88,7 +89,7 @@ export class SeedSnapshots {
     }
     await rename(aside, path);
     await syncFolder(dirname(path));
-    // The nodes add a no-op to a snapshot of slot 0, so that one that joins later must fetch it.
+    // The nodes add a no-op to a snapshot of slot 0, so that a node that joins later must fetch it.
     const slot = Math.max(manifest.slot, 1);
     const { snapshotSha256: sha256, snapshotBytes: bytes } = manifest;
     return { seed: { slot, sha256, bytes, revisionBump, isPlanted: false }, manifest };

@@ -47,7 +47,7 @@ export async function waitForQuorum(
   throw noQuorum(port.status(clusterId));
 }
 
-/** For a test write that needs every node: one may load longer than the quorum does. */
+/** Used before a test write that needs every node, because a node may still be loading after a quorum has formed. */
 export async function awaitStarts(
   port: StatusSource,
   wait: Omit<StatusWait, 'timeoutMs'> & ProgressTarget,
@@ -155,13 +155,13 @@ export async function verifyServing(
   }
 }
 
-/** A firewall that keeps this computer out may keep the clients out too, so the operator is told. */
+/** A firewall that blocks this computer may block clients too, so warn the operator. */
 function describeRelayed(routes: readonly PinnedRoute[]): string {
   const names = routes.filter(({ routeTaken }) => routeTaken() === 'tunnel').map(({ member }) => member.name);
   return names.length === 0 ? '' : `; through SSH to ${formatList(names)}, since this computer cannot connect directly`;
 }
 
-/** null: it was written. */
+/** Returns null if the key was written. */
 async function put(client: EtcdClient, probe: { key: string; value: string }): Promise<'noSpace' | 'corrupt' | null> {
   try {
     await client.put(probe.key, probe.value);

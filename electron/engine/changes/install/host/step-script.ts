@@ -44,7 +44,7 @@ export interface ScriptContext {
 }
 
 export interface StepsInput extends ScriptContext {
-  /** Only those for which `isScriptedStep` holds. */
+  /** Only steps for which `isScriptedStep` is true. */
   readonly steps: readonly HostStep[];
 }
 
@@ -66,7 +66,7 @@ export function stepScript(steps: readonly HostStep[], at: ScriptContext): strin
     at.place === 'system'
       ? 'systemctl daemon-reload'
       : 'XDG_RUNTIME_DIR=/run/user/$(id -u) systemctl --user daemon-reload 2>/dev/null || true';
-  // Also after a failure or a lost connection: the next plan finds the files right, and would neither reload nor sync.
+  // Reload and sync even after a failure or a lost connection: the next plan sees correct files and would do neither.
   return `${head(at.place)}
 ${at.place === 'system' ? NODE_USER_FUNCTIONS : ''}
 ${lockFenceScript(at.fence)}
@@ -229,7 +229,7 @@ function accessWords({ owner, group, mode }: FileAccess): [string, string] {
   return [owner === null ? '' : `${owner}:${group}`, mode.toString(8).padStart(4, '0')];
 }
 
-/** The note comes first, so that an interruption cannot make it look like the operator's own setting. */
+/** The marker file is written first, so that after an interruption lingering is not mistaken for the operator's. */
 function startLingering({ path, note, user, bySudo }: Extract<HostResource, { kind: 'linger' }>): string {
   return `if [ ! -e ${words(path)} ]; then
   put ${words(note)} '' 0600 ''
@@ -238,7 +238,7 @@ function startLingering({ path, note, user, bySudo }: Extract<HostResource, { ki
 fi`;
 }
 
-/** Lingering stays if other services of the login have come to need it, or if the login has lost the right. */
+/** Lingering stays enabled if the user's other services now need it, or if the user may no longer change it. */
 function endLingering({ path, user }: Extract<HostResource, { kind: 'noLinger' }>): string {
   const disable = `loginctl --no-ask-password disable-linger ${words(user)} </dev/null 2>/dev/null`;
   return `needed=no

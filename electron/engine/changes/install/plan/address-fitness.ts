@@ -15,7 +15,7 @@ const CHECK = 'node address';
 interface Port {
   readonly check: string;
   readonly who: 'peers' | 'clients';
-  /** Where they are told to connect. */
+  /** The address that peers or clients are given to connect to. */
   readonly advertised: string;
   readonly listen: string;
   /** The operator's name for `listen`. */
@@ -77,7 +77,7 @@ function findingOf(port: Port, { state, resolved, hostsLine, reachedAt }: OwnAdd
   }
 }
 
-/** A port that can be bound, but not for connections to the address that is told. */
+/** Detects a port that can be bound, but would not accept connections to the advertised address. */
 function mismatchOf({ check, who, advertised, listen, field }: Port): CheckFinding | null {
   const refused = (why: string, instead: string) =>
     blockingFinding(

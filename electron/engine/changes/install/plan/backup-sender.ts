@@ -1,6 +1,6 @@
 /**
- * The units that send a node's backups to a folder, in the system place (cluster-node/services/backups/sender.ts). They do not name
- * the folder, so they start while its mount hangs, and another folder needs no apply.
+ * The units that send a node's backups to a folder, in `system` mode (cluster-node/services/backups/sender.ts). They do
+ * not name the folder, so they start while its mount hangs, and another folder needs no apply.
  */
 import {
   backupSenderUnits,

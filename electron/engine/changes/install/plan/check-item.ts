@@ -15,12 +15,12 @@ export function passedCheck(check: string, found: string): CheckItem {
   return { check, verdict: 'pass', found, nextStep: null, fix: null };
 }
 
-/** It works, but may cause problems. */
+/** A finding that allows a node to run, but may cause problems. */
 export function warningCheck(check: string, found: string, nextStep: string, fix: CheckFix | null = null): CheckItem {
   return { check, verdict: 'warn', found, nextStep, fix };
 }
 
-/** No node should run there in this state. */
+/** A finding that makes the host unfit to run a node. */
 export function failedCheck(check: string, found: string, nextStep: string, fix: CheckFix | null = null): CheckItem {
   return { check, verdict: 'fail', found, nextStep, fix };
 }

@@ -35,7 +35,7 @@ import {
 } from './fitness.ts';
 import { lifetimeFinding, rebootWarnings } from './lifetime-fitness.ts';
 
-/** The part of a plan that needs no look at the hosts' files. */
+/** The part of a plan that needs no inspection of the hosts' files. */
 export type PreliminaryPlan = Omit<ClusterPlan, 'hash' | 'hosts' | 'changes'>;
 
 export const DEFAULT_PEER_PORT = 2380;
@@ -73,7 +73,7 @@ export function planCluster(input: ClusterPlanInput): PreliminaryPlan {
     peerPort: host.peerPort,
     clientPort: host.clientPort,
   }));
-  // Further problems would only be consequences of this one.
+  // A host that is named twice is reported alone, because further problems would only follow from it.
   const twice = namedTwice(input);
   if (twice.length > 0) return { name: input.name, members, puts: [], refusals: twice, warnings: [] };
   const refusals = [...refusalsOfWhole(input), ...input.hosts.flatMap((host) => refusalsOfHost(host, input))];
@@ -190,7 +190,7 @@ function warningsOf(input: ClusterPlanInput): Advice[] {
 }
 
 /**
- * Groups of hosts with the same machine id. Ignores lab hosts, which all have this computer's id, and equal places,
+ * Groups of hosts with the same machine id. Ignores lab hosts, which all have this computer's id, and duplicate hosts,
  * which are refused anyway.
  */
 function sharingMachineId(hosts: readonly PlannedHost[]): PlannedHost[][] {

@@ -1,4 +1,4 @@
-/** Picks the disks that may be combined. Logs that are known to differ would give a state that never was. Pure. */
+/** Selects the disks that may be combined. Combining divergent logs would produce a state that never existed. Pure. */
 import type { DiskSurvey } from '../../../../../cluster-node/shared/contract/cluster/salvage.ts';
 
 interface Compared {
@@ -18,9 +18,9 @@ export interface UnusedDisk<Disk> {
 }
 
 export interface DiskGroups<Disk> {
-  /** Whether these disks give more than the generation began with. */
+  /** Whether these disks hold more data than the generation began with. */
   readonly haveData: (disks: readonly Disk[]) => boolean;
-  /** Member slots that give way where no majority has taken a side. */
+  /** Member slots whose disks are excluded if logs diverge and no version has a majority. */
   readonly without: readonly number[];
 }
 
@@ -30,7 +30,7 @@ export function incompatibleDisks<Disk extends Compared>(
 ): UnusedDisk<Disk>[] {
   const good = disks.filter((disk) => !hasDivergedLog(disk));
   const isOddNeeded = good.length < disks.length && haveData(disks.filter(hasDivergedLog)) && !haveData(good);
-  // The scraps on the other disks cannot be added to an odd log either.
+  // The fragments on the other disks cannot be combined with a divergent log either.
   const out = isOddNeeded ? good : disks.filter(hasDivergedLog);
   const unused = out.map((disk): UnusedDisk<Disk> => ({ disk, why: isOddNeeded ? 'noData' : 'odd' }));
   const rank = (disk: Disk) => Number(without.includes(disk.memberSlot));
@@ -51,7 +51,7 @@ export function hasDivergedLog({ survey }: Compared): boolean {
   return survey.differsAt !== undefined;
 }
 
-/** One node's word is enough: the other may have ended before it found out. */
+/** One node's report is enough, because the other node may have exited before it detected the divergence. */
 export function logsDiffer(one: Compared, other: Compared): boolean {
   const names = (a: Compared, b: Compared) => a.survey.differsFrom?.includes(b.memberSlot) === true;
   return names(one, other) || names(other, one);

@@ -37,17 +37,17 @@ export interface DesiredStateInput {
   readonly members: readonly MemberAddress[];
   /** For a node that was added later. null: a first member. */
   readonly joined: { readonly contacts: readonly MemberAddress[] } | null;
-  /** Members whose address has changed since they joined, with the present one. */
+  /** Members whose address has changed since they joined, with the current address. */
   readonly moved: readonly MemberAddress[];
   /** The configuration file that the host has, and the cluster's present members. Missing: there is no file. */
   readonly onHost?: { readonly config: string; readonly nodeIds: readonly string[] } | undefined;
   /** The node has run on this host, which has lost its configuration since. */
   readonly isReinstalled?: boolean;
-  /** The chosen data folder. null: the place's default. */
+  /** The chosen data folder. null: the installation mode's default. */
   readonly dataFolder: string | null;
-  /** For the home place: the login's systemd starts the node with the host. */
+  /** In `home` mode: the user's systemd instance starts the node at boot. */
   readonly userUnit: boolean;
-  /** For that, the login has yet to be made to linger. This is done only for a node that is not on the host yet. */
+  /** Lingering must still be enabled for `userUnit`. This is done only for a node that is not installed yet. */
   readonly linger?: { readonly user: string; readonly bySudo: boolean } | undefined;
   readonly shipped: Readonly<Record<'runtime' | 'release', { readonly digest: string; readonly bytes: number }>>;
   /** Snapshot for a restored cluster. null: the cluster starts empty. */
@@ -139,7 +139,7 @@ function systemResources(input: DesiredStateInput): HostResource[] {
   ];
 }
 
-/** A node that is installed waits until its login lingers. Otherwise its cluster would have changes that may never succeed. */
+/** An installed node gets a unit only once its user lingers. Otherwise a pending change might never succeed. */
 function wantsUnit(input: DesiredStateInput): boolean {
   return input.userUnit && (input.linger === undefined || input.onHost === undefined);
 }
@@ -240,7 +240,7 @@ function seed({ place, member, seed: wanted, cluster }: DesiredStateInput, acces
   return [{ phase: 'Configuration', kind: 'shipped', path, access, source: 'seed', digest, bytes, until: firstStart }];
 }
 
-/** Follows the seed and precedes the configuration, so that a node has its old data or all that it needs for the new. */
+/** Runs after the seed and before the configuration, so a node always has either its old data or a complete seed. */
 function setAside(input: DesiredStateInput): HostResource[] {
   const { place, member, joined, cluster } = input;
   if (cluster.generation === undefined || joined !== null) return [];
@@ -266,7 +266,7 @@ function dataFolders(input: DesiredStateInput, access: (mode: number) => FileAcc
   ];
 }
 
-/** Only root can take files over, and it does so only before it writes the configuration, which the node cannot delete. */
+/** Only root can change the files' owner, and only before it writes the configuration, which the node cannot delete. */
 function nodeFolder({ place, isReinstalled }: DesiredStateInput, path: string, access: FileAccess): HostResource {
   const withFiles = isReinstalled === true && place.name === 'system';
   return { phase: 'Configuration', kind: 'folder', path, access, ...(withFiles && { withFiles }) };

@@ -39,7 +39,7 @@ export function diskFindings({ path, disk, neededBytes }: FolderRequirement): Ch
   );
 }
 
-/** Whether it takes writes, and syncs them reliably, as the log needs it. */
+/** Checks that the file system is writable and syncs reliably, as the log requires. */
 function fileSystemFinding(path: string, { type, mountPoint, options }: FileSystemInfo): CheckFinding {
   const check = 'file system';
   if (type === null) return unknownCheck(check, 'not reported', `See \`df -T ${path}\` on the host.`);

@@ -1,4 +1,4 @@
-/** The timer that reads SMART as root for a node in the system place, which may not open any device itself. */
+/** The timer that reads SMART as root for a node in `system` mode, which may not open any device itself. */
 import {
   drivesTimerOf,
   hostPaths,
@@ -41,7 +41,7 @@ function timerText(nodeId: string): string {
   });
 }
 
-/** PrivateDevices and ProtectClock cannot be used: both take the drives away. */
+/** PrivateDevices and ProtectClock cannot be used: both hide the drives. */
 function serviceText(nodeId: string, node: NodePaths): string {
   const { name, reading } = drivesTimerOf(nodeId);
   return unitText({
@@ -63,7 +63,7 @@ function serviceText(nodeId: string, node: NodePaths): string {
       ['RuntimeDirectory', name],
       ['RuntimeDirectoryMode', '0750'],
       ['RuntimeDirectoryPreserve', 'yes'],
-      // For commands to ATA and SCSI, for those to NVMe, and for the device files of RAID controllers.
+      // These capabilities allow ATA and SCSI commands, NVMe commands, and the device files of RAID controllers.
       ['CapabilityBoundingSet', 'CAP_SYS_RAWIO CAP_SYS_ADMIN CAP_MKNOD'],
       ['NoNewPrivileges', 'yes'],
       ['ProtectSystem', 'strict'],

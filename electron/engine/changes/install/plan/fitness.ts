@@ -22,7 +22,7 @@ import { OLDEST_GLIBC, isSupportedLibc, runtimeArchitectures } from './platform.
 export const NEEDED_FREE_BYTES = 512 * 2 ** 20;
 /** Space for two log segments and a snapshot. */
 export const NEEDED_FOR_DATA_BYTES = 48 * 2 ** 20;
-/** From this offset of a host's clock on, timelines are wrong, and new certificates are not valid yet. */
+/** With a clock offset this large, timelines are wrong and new certificates are not valid yet. */
 export const MAX_CLOCK_OFFSET_MS = 10_000;
 
 export interface HostFitnessInput {
@@ -56,7 +56,7 @@ export function judgeHostFitness(input: HostFitnessInput): CheckFinding[] {
   ];
 }
 
-/** For a plan: why the host is refused, and what a check of it would fail. */
+/** For a plan: the reasons to refuse the host, and the host checks that would fail. */
 export function objectionsToHost(
   host: string,
   findings: readonly CheckFinding[],
@@ -86,7 +86,7 @@ function platformFindings({ architecture, kernel, libc }: HostFacts): CheckFindi
   ];
 }
 
-/** Whether the programs can be installed and run in the place. */
+/** Whether the programs can be installed and run in the chosen installation mode. */
 function placeFinding({ place, gathered, programs, data }: HostFitnessInput): CheckFinding {
   const { home, user, serviceManager } = gathered.facts;
   const check = place === 'home' ? 'home folder' : 'system folders';
@@ -134,7 +134,7 @@ function portFinding(port: number, input: HostFitnessInput): CheckFinding {
       ...remediesOf([otherPorts]),
     };
   }
-  // In the system place, the unit gives the node this right.
+  // In `system` mode, the unit allows the node to bind privileged ports.
   if (place === 'home' && port < 1024 && gathered.facts.privilege !== 'root')
     return refused(
       `Only root may listen on port ${port}`,

@@ -139,7 +139,7 @@ function programs(input: RemovalInput, observed: ObservedHost): HostResource[] {
   ];
 }
 
-/** Folders of other nodes in this place. */
+/** Folders of other nodes in this installation mode. */
 function otherNodes({ place, nodeId }: RemovalInput, observed: ObservedHost): string[] {
   return childrenOf(place.nodesDir, observed)
     .map(nameOf)

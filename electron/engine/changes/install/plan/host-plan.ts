@@ -1,6 +1,6 @@
 /**
- * Computes the steps from the observed to the wanted state of a host. Pure: the same input gives the same steps, and
- * no steps if everything is as wanted. Steps never change foreign files. Those are obstacles (`obstacles.ts`), and a
+ * Computes the steps from the observed to the desired state of a host. Pure: the same input gives the same steps, and
+ * no steps if the host is in that state. Steps never change foreign files. Those are obstacles (`obstacles.ts`), and a
  * plan with an obstacle is not applied.
  */
 import { structuredPatch } from 'diff';

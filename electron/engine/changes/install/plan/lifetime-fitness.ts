@@ -1,4 +1,4 @@
-/** Judges whether a node in a login's home outlives the logout and a reboot. */
+/** Checks whether a node in `home` mode survives a logout and a reboot. */
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostView } from '../../../../contract/model.ts';
 import type { GatheredFacts } from '../../../hosts/registry/facts.ts';
@@ -30,7 +30,7 @@ export function lifetimeFinding(
   return blockingFinding('endsAtLogout', failedCheck(CHECK, found, nextStep));
 }
 
-/** What to know before nodes are put into the homes on these hosts. */
+/** Warnings about installing nodes in `home` mode on these hosts. */
 export function rebootWarnings(hosts: readonly { view: HostView; gathered: Login | null }[]): string[] {
   const bare: string[] = [];
   const warnings = hosts.flatMap(({ view, gathered }) => {

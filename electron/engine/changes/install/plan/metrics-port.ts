@@ -1,4 +1,4 @@
-/** Checks whether a node can listen on the cluster's metrics port. Unlike its other ports, this one may be new to a running node. */
+/** Checks whether a node can listen on the cluster's metrics port, the only port that may be new to a running node. */
 import {
   type ClusterSettings,
   clusterSettingsSchema,

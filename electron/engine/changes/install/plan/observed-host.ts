@@ -30,7 +30,7 @@ export interface ObservedService {
   readonly needsReload: boolean;
   /** When its process started, in seconds since 1970. null: unknown, or not running. */
   readonly startedAtUnixSeconds: number | null;
-  /** How long ago that was. */
+  /** Seconds since the process started. */
   readonly ageSeconds?: number;
 }
 
@@ -47,7 +47,7 @@ export interface ObservedHost {
   readonly links: ReadonlyMap<string, string>;
   /** Folders that are not empty, among those that were checked. */
   readonly filled: ReadonlySet<string>;
-  /** As the superblock in the data folder says. null: there is no intact one. */
+  /** The owner according to the data folder's superblock. null: there is no intact superblock. */
   readonly dataOwner: DataOwner | null;
   readonly users: ReadonlyMap<string, { readonly comment: string; readonly shell: string }>;
   /** The users in the group of the system user. */

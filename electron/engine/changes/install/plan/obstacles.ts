@@ -80,7 +80,7 @@ function misplaced({ desired, observed }: ObstacleInput): string[] {
   });
 }
 
-/** The configuration says whose data it is. Without one, as on a host that was reinstalled, the data itself does. */
+/** The configuration identifies the data's owner. If it is missing, as on a reinstalled host, the superblock does. */
 function dataObstacle(input: ObstacleInput): InstallObstacle | null {
   const { place, clusterId, nodeId, observed, dataDir, desired } = input;
   const { config, configDir } = place.node(nodeId);
@@ -179,7 +179,7 @@ function userObstacle({ desired, observed }: ObstacleInput): InstallObstacle | n
   };
 }
 
-/** The group can read the nodes' keys. An empty one is used as it is. */
+/** The group can read the nodes' keys. An existing group without members is reused. */
 function groupObstacle(name: string, { groupMembers }: ObservedHost): InstallObstacle | null {
   if (groupMembers.length === 0) return null;
   return {
