@@ -27,7 +27,7 @@ export interface NodesToAsk {
   readonly isWorking?: (member: StoredMember) => boolean;
   /** The operator has chosen a single node, so no majority is needed. */
   readonly isOneNode?: boolean;
-  /** The operator's reason, which the revisions keep. */
+  /** The operator's reason, which is recorded with the revisions. */
   readonly why?: string | null;
   /** The request changes something. */
   readonly mayChange?: boolean;

@@ -1,4 +1,4 @@
-/** The history by revision and by time. A node goes through a bounded part of it for each request. */
+/** Queries the history by revision and by time. Each request scans a bounded part of a node's history. */
 import type { InspectionAnswer } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import type { ActivityBucket, ListedChange } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import type { KeySelection } from '../../../../cluster-node/shared/contract/clients/key-selection.ts';
@@ -17,7 +17,7 @@ import { rawKeyToText, rawPrefixToText } from './key-forms.ts';
 import { answeredBy, type NodeSelector } from './nodes-to-ask.ts';
 import { matchAllChanges, rawSelection, requirePatternSupport, selectedChanges } from './selection.ts';
 
-/** A shell's clock may be a little ahead of the engine's. */
+/** The caller's clock may be a little ahead of the engine's. */
 const AHEAD_MS = 2000;
 
 export async function listChanges(nodesFor: NodeSelector, asked: ChangesRequest): Promise<ChangeList> {
@@ -119,7 +119,7 @@ function unknownAt(
       remedies: [listing, { kind: 'recordChanges', cluster }],
     });
   }
-  // Rounded up, so that the time works when it is typed.
+  // Rounded up, so that the displayed time is accepted as input.
   const until = formatZonedTime(Math.ceil(untilUnixMs / 1000) * 1000);
   if (at.kind === 'notRecorded')
     return new FailureError({

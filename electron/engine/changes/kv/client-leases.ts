@@ -1,4 +1,4 @@
-/** Previews and revokes the leases of one client. The nodes select them, so no list of ids travels. */
+/** Previews and revokes the leases of one client. The nodes select them, so no list of ids is transferred. */
 import type { RevokedLeases } from '../../../../cluster-node/shared/contract/clients/console-writes.ts';
 import { plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { formatKeyCount } from '../../../contract/change-list.ts';

@@ -1,4 +1,4 @@
-/** Converts between a key as people type it (`keyText`), its bytes, and the one character a byte of inspections. */
+/** Converts between a key as users type it (`keyText`), its bytes, and the inspection API's one character per byte. */
 import { keyBytes, keyText } from '../../../contract/key-text.ts';
 
 /** The contract has already checked that this is key text. */
@@ -10,7 +10,7 @@ export function keyTextToBytes(text: string): Uint8Array {
 
 export const toRawKey = (text: string): string => Buffer.from(keyTextToBytes(text)).toString('latin1');
 export const rawKeyToText = (raw: string): string => keyText(Buffer.from(raw, 'latin1'));
-/** For what several keys start with, which may end within a character. */
+/** For a common prefix of several keys, which may end in the middle of a character. */
 export function rawPrefixToText(raw: string): string {
   return rawKeyToText(raw.replace(/([\xc2-\xf4]|[\xe0-\xf4][\x80-\xbf]|[\xf0-\xf4][\x80-\xbf]{2})$/, ''));
 }

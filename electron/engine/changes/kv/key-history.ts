@@ -14,13 +14,15 @@ import { askNodes } from './ask-nodes.ts';
 import { keyTextToBytes, toRawKey } from './key-forms.ts';
 import { answeredBy, type NodeSelector } from './nodes-to-ask.ts';
 
-/** Each one takes a request that carries its value. */
+/** Each version costs one request, which transfers its value. */
 const MAX_READ_ONE_BY_ONE = 20;
 const AROUND = 3;
 const CHARACTERS_AROUND = 40;
 const MAX_LINES = 1000;
 const MAX_LINE_LENGTH = 1000;
-/** The work grows with the square of this. Beyond it, all between the first and the last change counts as replaced. */
+/**
+ * Diffing is quadratic in the edits. Above this limit, all lines from the first to the last change count as replaced.
+ */
 const MAX_EDITS = 500;
 
 export async function versionsOfKey(nodesFor: NodeSelector, asked: KeyVersionsRequest): Promise<KeyVersions> {
@@ -35,7 +37,7 @@ export async function versionsOfKey(nodesFor: NodeSelector, asked: KeyVersionsRe
       if (!isUnknownMethod(error)) throw error;
       return readOneByOne(client, asked);
     });
-    // A compacted revision has no versions either. Reading at it fails, which tells it from a missing key.
+    // A compacted revision has no versions either. A read at that revision fails, unlike a read of a missing key.
     if (history.versions.length === 0 && asked.revision !== null) await rangeAt(client, asked, asked.revision);
     return history;
   });
@@ -98,7 +100,7 @@ function diffOf(before: Uint8Array, after: Uint8Array): ValueDiff {
   const parts = diffArrays(from, to, { maxEditLength: MAX_EDITS }) ?? replaced(from, to);
   if (!parts.some(({ added, removed }) => added || removed)) return { form, lines: [], isCut: false };
   const all = parts.flatMap(({ added, removed, value }, at): Line[] => {
-    // Half of the room, so that both sides of a large change are shown.
+    // Each side gets half of the line limit, so that both sides of a large change are shown.
     if (added || removed) {
       const neighbour = parts[added ? at - 1 : at + 1];
       const others = neighbour?.added || neighbour?.removed ? neighbour.value : [];

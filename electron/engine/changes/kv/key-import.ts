@@ -35,7 +35,7 @@ const AGAIN = 'Import the same file again. Its preview shows what is left, and n
 
 interface Chunk {
   readonly pairs: KeyValuePair[];
-  /** What it found before a write that got no answer. The next node finds the same values there if it was made. */
+  /** The counts from before a write that got no reply. If the write succeeded, the next node finds equal values. */
   sent: ImportCounts | null;
 }
 
@@ -103,7 +103,7 @@ function standing({ total, overwriteUpTo }: ImportBatch, tallies: ImportCounts):
   return `${done}: ${missing} created, ${different} ${others}, ${same} already identical.`;
 }
 
-/** The causes' own messages say "Nothing was changed", which holds only for the last transaction. */
+/** The underlying errors say "Nothing was changed", which is true only of the last transaction. */
 function stopped(error: unknown, { said, unsure }: { said: string; unsure: readonly KeyValuePair[] }): FailureError {
   const { kind, message, remedies } = failureOf(error);
   const isUnanswered = kind === 'noAnswer' || kind === 'changeUnknown';
@@ -153,7 +153,7 @@ function writeOf(keys: readonly Compared[]): TxnRequest {
   };
 }
 
-/** So that the import does not stop at this key half-way. */
+/** Refuses an oversized key in advance, so that the import does not fail halfway. */
 function refuseLarge(one: Compared, { cluster, maxRequestBytes }: Awaited<ReturnType<NodeSelector>>): void {
   if (2 * one.key.length + one.value.length < BYTES_PER_TRANSACTION) return;
   const bytes = TxnRequest.encode(writeOf([one])).finish().length;
@@ -206,7 +206,7 @@ function chunksOf(pairs: readonly KeyValuePair[]): Chunk[] {
   const chunks: Chunk[] = [];
   let bytes = 0;
   for (const pair of pairs) {
-    // The key is also in the comparison. The rest is for the fields around them.
+    // The key counts twice, because the comparison contains it too. The remainder allows for message overhead.
     const size = 2 * Buffer.byteLength(pair.key) + pair.value.length + 64;
     const last = chunks.at(-1);
     const fits =

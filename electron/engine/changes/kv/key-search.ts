@@ -43,10 +43,10 @@ async function exportPage(nodesFor: NodeSelector, asked: ExportRequest): Promise
     const all = { ...scan, text: '', inValues: false, deleted: false, withValues: true, limit: EXPORTED_AT_ONCE };
     const counting = { countOnly: true, serializable: scan.serializable, revision: BigInt(asked.revision ?? 0) };
     const count = () => client.range({ ...rangeOfPrefix(keyTextToBytes(asked.prefix)), ...counting });
-    // A node that is shut to clients counts nothing, but gives its keys.
+    // A node that refuses clients cannot count keys, but can still export them.
     const total = () => (asked.from === null ? count().catch(() => null) : null);
     const counted = await (asked.revision === null ? count() : total());
-    // Without a revision, the keys of one answer may be of several.
+    // Without a fixed revision, one response could mix keys from several revisions.
     const revision = asked.revision ?? Number(counted?.header?.revision);
     const found = await client.inspect('Find', { ...all, revision, pageBytes: asked.pageBytes });
     return { ...found, total: counted === null ? undefined : Number(counted.count) };

@@ -27,9 +27,9 @@ import { answeredBy, type DataParts } from './nodes-to-ask.ts';
 
 const MAX_KEYS = 200;
 const MAX_LOCKS = 10;
-/** A list of locks waits no longer for the names of their clients. */
+/** The longest time that listing locks waits for the names of their clients. */
 const CLIENTS_WITHIN_MS = 1000;
-/** Keys that the audit names. */
+/** The maximum number of keys that an audit entry names. */
 const RECORDED_KEYS = 5;
 const UNCHECKED =
   'Until the nodes are upgraded, keys that are attached to the lease after this preview are also deleted.';
@@ -165,7 +165,7 @@ function revocationOf({ lease, keyCount, grantedSeconds }: ListedLease, locks: r
       return kind === 'lock' ? `The lock ${name} becomes free.` : `The election ${name} has no leader.`;
     return `The ${kind} ${name} passes to ${next.value === '' ? '' : `${next.value}, `}lease ${next.lease}.`;
   };
-  // Clients renew after a third of the time.
+  // Clients renew after a third of the TTL.
   const noticed = formatDuration(Math.ceil(grantedSeconds / 3) * 1000);
   const goesOn = `The holder is not stopped. It finds out at its next renewal, usually within ${noticed}, and may keep working at the same time as the next holder. If it is still running, stop it first.`;
   return {

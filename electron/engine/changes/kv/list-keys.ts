@@ -51,7 +51,7 @@ export async function listKeys(client: EtcdClient, listing: ListKeysOptions): Pr
     return { revision: BigInt(page.revision), entries, keys: page.keys, next };
   } catch (error) {
     const refusal = error instanceof EtcdCallError && error.refusal;
-    // A range keeps its revision while it is read.
+    // A range request reads a single revision throughout.
     if (refusal === 'unknownMethod' || (refusal === 'compacted' && revision === 0n))
       return listByRanges(client, listing);
     throw error;

@@ -12,7 +12,7 @@ export type NodeSelector = (about: {
   why?: string | null;
 }) => Promise<NodesToAsk & { readonly maxRequestBytes: number }>;
 
-/** What everything needs that reads or changes a cluster's data. */
+/** The dependencies of all code that reads or changes a cluster's data. */
 export interface DataParts {
   readonly nodesFor: NodeSelector;
   readonly audit: Pick<AuditLog, 'of' | 'progress' | 'during'>;

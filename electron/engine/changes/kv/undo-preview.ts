@@ -1,4 +1,4 @@
-/** What an undo would do. A node judges the keys, so no value travels for it. */
+/** Previews an undo. A node evaluates the keys, so no values are transferred. */
 import type { InspectionAnswer } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import {
   commonPrefix,
@@ -34,13 +34,13 @@ import { toRawKey, rawKeyToText, rawPrefixToText } from './key-forms.ts';
 import type { DataParts } from './nodes-to-ask.ts';
 import { rawSelection, requirePatternSupport, selectedChanges } from './selection.ts';
 
-/** The kind of its entries in the audit. */
+/** The kind of an undo's entries in the audit log. */
 export const UNDO_KIND = 'keysUndo';
-/** From this size on, the preview says how much it writes. */
+/** From this size on, the preview shows how many bytes the undo writes. */
 const MUCH_BYTES = 16 * 2 ** 20;
 const TITLED_SPANS = 3;
 const TITLED_PATTERNS = 5;
-/** Each step sends their revisions, which must fit the smallest request that a cluster can allow. */
+/** Each step sends the selected changes' revisions, which must fit the lowest request limit that a cluster can set. */
 const MAX_PICKED = 20_000;
 
 type Since = Extract<UndoPreviewRequest['target'], { kind: 'since' }>;
@@ -72,7 +72,7 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoPre
       });
     const only = onlyRevision(spans);
     const change = only === null ? null : await changeAt(client, only, { ...keys, serializable: false });
-    // One change of a few keys need not go through all others.
+    // Narrow the prefix, so that undoing one change to a few keys does not scan all other keys.
     const prefix = change !== null && change.prefix.length > asked.prefix.length ? change.prefix : asked.prefix;
     const found = await tally(client, { ...keys, prefix: toRawKey(prefix), spans, seen, requestBytes });
     return { seen, spans, authors, hasUnrecorded, change, ...found, weaknesses: await weaknessesOf(client, name) };
@@ -121,7 +121,7 @@ export async function previewUndo({ nodesFor, audit }: DataParts, asked: UndoPre
   };
 }
 
-/** The revisions after `after` and up to `seen` that the target means. */
+/** The revisions after `after` and up to `seen` that the target selects. */
 async function spansSince(
   client: EtcdClient,
   { atUnixMs, by, onlyDeletions }: Since,

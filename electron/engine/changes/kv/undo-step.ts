@@ -25,13 +25,13 @@ import { withoutLeasedKeys, writeUndoPage } from './undo-write.ts';
 
 type Answer = InspectionAnswer<'Undo'>;
 
-/** Holds a few thousand small keys, which then return at one revision. Later steps fit the line. */
+/** Fits a few thousand small keys, which are then restored in one revision. Later pages adapt to the link speed. */
 const FIRST_PAGE_BYTES = 384 * 1024;
 const AGAIN = 'run the same undo again. It writes only the remaining keys.';
 
 export async function undoStep({ nodesFor, audit }: DataParts, step: UndoStep): Promise<UndoProgress> {
   const { plan, why } = step;
-  // The list of changes then tells an undo from other writes.
+  // The recorded reason distinguishes an undo from other writes in the list of changes.
   const nodes = await nodesFor({ ...step, why: why ?? plan.title });
   const before = step.before ?? beginning();
   const about = { operationId: before.undoId, kind: UNDO_KIND, title: plan.title, cluster: nodes.cluster, why };
@@ -97,7 +97,7 @@ async function advance(
 
 const spanOf = (revision: number): RevisionSpans[number] => [revision, revision];
 
-/** A revision belongs to the undo if it did nothing else. That finds those of an earlier run, and of a lost answer. */
+/** A revision belongs to the undo if it changed nothing else. This also covers earlier runs and lost replies. */
 function decide(found: Answer['undoneAt']): { own: RevisionSpans; undecided: Answer['undoneAt'] } {
   const sums = new Map<number, Answer['undoneAt'][number]>();
   for (const one of found) sums.set(one.revision, { ...one, keys: one.keys + (sums.get(one.revision)?.keys ?? 0) });
@@ -121,7 +121,7 @@ function standing({ total }: UndoPlan, { next, written, tallies }: UndoProgress)
   return `The undo is complete: ${said.join(', ') || 'no key needed a write'}.`;
 }
 
-/** The causes' own messages say "Nothing was changed", which holds only for the last transaction. */
+/** The underlying errors say "Nothing was changed", which is true only of the last transaction. */
 function causeOf(error: unknown, cluster: string): FailureFacts {
   const { kind, message, nextStep, remedies } = failureOf(error);
   if (kind === 'noAnswer' || kind === 'changeUnknown') {

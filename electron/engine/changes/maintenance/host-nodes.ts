@@ -1,4 +1,4 @@
-/** Which nodes go down with a host. Every guard of a host asks this, because the store only has what this console was told. */
+/** Finds the nodes that go down with a host. Every host guard uses this, because the store may not list all of them. */
 import { asSentence, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { hostPaths, type InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
@@ -19,7 +19,7 @@ export interface HostNodesParts {
   readonly port: HostReader;
 }
 
-/** A node that the store does not place on its host: this console has not adopted its cluster, or is behind. */
+/** A node that the store does not list on its host: this console has not adopted its cluster, or is outdated. */
 export interface UnlistedNode {
   readonly nodeId: string;
   /** Such as "node-2 of orders". */
@@ -27,7 +27,7 @@ export interface UnlistedNode {
   readonly host: string;
   /** Missing: the node's configuration cannot be read. */
   readonly cluster: Pick<StoredMember, 'clusterId' | 'name'> | undefined;
-  /** The agent of its own release. null: its files name none. */
+  /** The agent of the node's own release. null: the node's files name no release. */
   readonly agent: AgentTarget | null;
 }
 
@@ -37,11 +37,11 @@ export interface HostNodes {
   readonly unlisted: readonly UnlistedNode[];
   /** Why the host could not be asked. null: it has answered. */
   readonly unasked: FailureError | null;
-  /** The host has nodes in the system place that this console neither knows nor can read. `unasked` says why. */
+  /** The host has nodes in `system` mode that this console neither knows nor can read. `unasked` says why. */
   readonly hasHidden: boolean;
 }
 
-/** Asks the host in both places. Throws FailureError `notFound`, and the reason of `signal`. */
+/** Checks both installation modes on the host. Throws FailureError `notFound`, and the reason of `signal`. */
 export async function nodesOnHost(
   { store, hosts, port }: HostNodesParts,
   hostId: string,
@@ -101,7 +101,7 @@ export function adoptRemedyFor({ host, cluster }: Pick<UnlistedNode, 'host' | 'c
   return { kind: 'adoptCluster', host, cluster: cluster?.name };
 }
 
-/** What the host has beyond the store, or that the store had to answer. Empty: they agree. */
+/** Describes nodes that the store does not list, or that the host did not answer. Empty: host and store agree. */
 export function describeHostNodes({ host, unlisted, unasked }: HostNodes): string[] {
   const memory = (why: FailureError) =>
     `${host} could not be asked which nodes it has, so this answer is from this console's memory. ${asSentence(why.failure.message)}`;

@@ -1,4 +1,4 @@
-/** An operator takes a removed host for an empty one, so nodes that this console does not know about need a confirmation. */
+/** Operators assume that a removed host is empty, so nodes that this console does not know require confirmation. */
 import type { HostRemovalPreview } from '../../../contract/host-removal.ts';
 import { type HostNodesParts, nodesOnHost, describeHostNodes } from './host-nodes.ts';
 

@@ -62,7 +62,7 @@ export class MaintenanceLocks {
   readonly #members: readonly StoredMember[];
   readonly #unlisted: readonly UnlistedNode[];
   readonly #down = new Set<UnlistedNode>();
-  /** The name of the cluster that has refused last, or its node if the store does not have that. */
+  /** The name of the cluster that last refused the lock, or its node if the store does not know the cluster. */
   #refusedBy: string | UnlistedNode | undefined;
 
   constructor(parts: LockParts, { members, unlisted }: Pick<HostNodes, 'members' | 'unlisted'>) {
@@ -139,7 +139,7 @@ export class MaintenanceLocks {
     return { take: (request) => lock.take(request).then(noted), release: (...how) => lock.release(...how).then(noted) };
   }
 
-  /** So that a status right after the operation agrees with it. */
+  /** Waits for the nodes to report the lock, so that a status right after the operation is up to date. */
   async #awaitReports(isHeld: boolean, { signal }: LockWaitOptions): Promise<void> {
     for (const { clusterId, nodeId } of this.#members)
       await awaitReports(
@@ -163,7 +163,7 @@ export class MaintenanceLocks {
     };
   }
 
-  /** What the nodes cannot know. */
+  /** Finds obstacles to maintenance that only the console knows about. */
   async #obstacleIn(clusterId: string): Promise<LockRefusal | null> {
     const { store, nodes, operations, refuseWhileHeld } = this.#parts;
     const cluster = store.cluster(clusterId);

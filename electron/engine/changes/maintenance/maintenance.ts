@@ -1,4 +1,4 @@
-/** Puts a host into maintenance, and ends it. A second change of the host could release the lock that the first relies on. */
+/** Starts and ends a host's maintenance. A concurrent change to the host could release a lock that is still needed. */
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostRegistry } from '../../hosts/registry/hosts.ts';
 import {

@@ -111,7 +111,7 @@ export class SshRebootHost implements RebootHost {
     }
   }
 
-  /** After the reboot, nothing would tell it from a node that was running and has to be started. */
+  /** Refuses an unlisted node that is down: after the reboot, it would look like a node that must be restarted. */
   async #refuseDown(node: UnlistedNode): Promise<void> {
     if (!(await isUnlistedDown(this.#parts.agents, node))) return;
     throw new FailureError({
@@ -160,7 +160,7 @@ export class SshRebootHost implements RebootHost {
     });
   }
 
-  /** Connects first, so that a failure to log in is not taken for one of the command. */
+  /** Connects first, so that a login failure is not mistaken for a failure of the command. */
   async #asRoot() {
     const call = { login: { hostId: this.hostId, asRoot: true }, signal: this.#signal };
     await this.#parts.port.connect(call.login, call.signal);
@@ -201,7 +201,7 @@ export class SshRebootHost implements RebootHost {
     const found = await Promise.all(hostIds.map((hostId) => nodesOnHost(this.#parts, hostId, this.#signal)));
     if (found[0]?.unasked) throw found[0].unasked;
     const members = found.flatMap((one) => one.members);
-    // All logins see the system place.
+    // Every user on the machine sees the nodes that are installed in `system` mode.
     const unlisted = new Map(
       found
         .flatMap((one) => one.unlisted)
@@ -213,7 +213,7 @@ export class SshRebootHost implements RebootHost {
   }
 }
 
-/** A long log takes its time. The wait for the node to catch up decides. */
+/** Ignores a slow start, because replaying a long log takes time. The later wait for catch-up decides. */
 function unlessSlow(error: unknown): void {
   if (failureOf(error).kind !== 'timeout') throw error;
 }

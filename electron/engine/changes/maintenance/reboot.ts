@@ -19,7 +19,7 @@ import type { MaintenanceLocks, LockWaitOptions } from './maintenance-locks.ts';
 export interface RebootHost {
   readonly hostId: string;
   readonly name: string;
-  /** Synod has made it on this computer. */
+  /** The host is a lab host that Synod created on this computer. */
   readonly isOfLab: boolean;
   readonly isInMaintenance: boolean;
   /** For a preview: the nodes that this console does not know about, or that the host cannot be asked. */
@@ -27,7 +27,7 @@ export interface RebootHost {
   identify(): Promise<MachineIdentity>;
   /** Throws unless Synod has root there and can bring the nodes back. */
   check(): Promise<void>;
-  /** The locks of all nodes that go down with it. */
+  /** The maintenance locks of all nodes on the host. */
   locks(): Promise<Pick<MaintenanceLocks, 'take' | 'release'>>;
   run(command: string, timeoutMs: number): Promise<void>;
   /** Does nothing unless the host still has this boot id. */
@@ -44,10 +44,10 @@ export interface RebootParts extends RunnerContext {
   readonly pause: (signal: AbortSignal) => Promise<void>;
 }
 
-/** The next patch day must not skip the hosts that a failed run has done. */
+/** Progress expires, so that the next round of reboots does not skip the hosts that an old failed run completed. */
 const CONTINUED_WITHIN_MS = 86_400_000;
 
-/** A run asks each host within its steps. */
+/** Only a preview contacts the hosts in advance. A run contacts each host in that host's steps. */
 type Order = RebootRequest & { readonly isPreview?: true };
 type Progress = NonNullable<UnfinishedChange['progress']>;
 type HostFacts = Pick<RebootHost, 'hostId' | 'name' | 'isInMaintenance'> & { readonly remarks: readonly string[] };
@@ -73,7 +73,7 @@ export const rebootChange: Change<Order, { hosts: HostFacts[]; before: Progress 
   }),
   plan(order, { hosts, before }) {
     const done = hosts.filter(({ hostId }) => before[hostId]?.isDone);
-    // The others would wait in vain for a host that has the lock.
+    // A host that holds the maintenance lock goes first, or the other hosts would wait for it forever.
     const rank = (host: HostFacts) => 2 * Number(host.hostId in before) + Number(host.isInMaintenance);
     const left = hosts.filter((host) => !done.includes(host)).sort((a, b) => rank(b) - rank(a));
     const progress = { ...before };
@@ -129,7 +129,7 @@ async function check(on: OnHost): Promise<void> {
   await on.host.check();
 }
 
-/** Its steps add to `progress`, which the runner stores. */
+/** The returned steps add to `progress`, which the runner stores. */
 function rebootOf(of: HostFacts, order: RebootRequest, progress: Progress): RebootStep[] {
   const { command, forMs, allowsDegraded } = order;
   const step = stepsOn(of, order);
@@ -173,7 +173,7 @@ function rebootOf(of: HostFacts, order: RebootRequest, progress: Progress): Rebo
   ];
 }
 
-/** Its failure says which hosts are left. */
+/** Wraps a step so that its failure names the remaining hosts. */
 function continued(step: RebootStep, left: readonly HostFacts[]): RebootStep {
   return mapStepErrors(step, (error) => {
     if (isAbort(error)) return error;

@@ -36,7 +36,7 @@ export function isUnlistedDown(agents: Visitor, node: UnlistedNode): Promise<boo
   return visit(agents, node, (agent) => isDown(agent, node));
 }
 
-/** Does nothing if it runs. Throws FailureError, AgentError. */
+/** Does nothing if the node is running. Throws FailureError, AgentError. */
 export function startUnlisted(agents: Visitor, node: UnlistedNode): Promise<void> {
   return visit(agents, node, async (agent) => {
     if (await isDown(agent, node)) await agent.call('start', { nodeId: node.nodeId });
@@ -44,8 +44,8 @@ export function startUnlisted(agents: Visitor, node: UnlistedNode): Promise<void
 }
 
 /**
- * The same lock that the cluster's own console takes. No quorum counts on a node that is down, and no other member can
- * be asked in its place, so its lock is left as it is, and `onDown` is told.
+ * The same maintenance lock that the cluster's own console takes. If the node is down, the lock is left unchanged and
+ * `onDown` is called: no quorum depends on that node, and no other member can be asked instead.
  */
 export function unlistedNodeLock(agents: Visitor, node: UnlistedNode, onDown: () => void): NodeMaintenanceLock {
   const { nodeId, title, host } = node;

@@ -94,7 +94,7 @@ interface ProbedDisks {
   /** The disk that did not answer in time. null: both did. */
   readonly hanging: 'old' | 'new' | null;
   readonly isNewWritable: boolean;
-  /** Size of the old data, if they are on the new node's file system. */
+  /** Size of the old data, if it is on the new node's file system. */
   readonly freedBytes: number;
 }
 

@@ -34,7 +34,7 @@ export interface MembersSituation {
   readonly begun: StoredMember | null;
   /** Names of the host that gets a node, and of the host on which a node leaves or moves. null: there is none. */
   readonly hosts: { readonly coming: string | null; readonly present: string | null };
-  /** Further changes follow, so racks and sites are not judged after this one. */
+  /** Further changes follow, so rack and site placement is not checked after this change. */
   readonly isOneOfSeveral?: boolean;
   /** The labels of the host that gets a node. */
   readonly comingLabels?: Labels | undefined;
@@ -47,7 +47,7 @@ export interface MembersSituation {
 export function consequencesOf(input: MembersSituation) {
   const quorums = quorumsOf(input);
   const worst = Math.min(...quorums.map(({ tolerates }) => tolerates));
-  // A node that is installed or moved gets the settings that wait for an apply.
+  // A node that is installed or moved gets the pending settings.
   const getsSettings = input.change.kind !== 'remove';
   const isMove = input.change.kind === 'move';
   const stopsWrites = isMove && worst < 0;
@@ -254,7 +254,7 @@ function lateOptions(input: MembersSituation): string[] {
   ];
 }
 
-/** Says so if the new node's folder is not the one that the operator may expect. */
+/** Warns if the new node's data folder is not the folder that the operator may expect. */
 function optionsOf(input: MembersSituation): Advice[] {
   const { change, member, begun } = input;
   if (!('hostId' in change) || joinedNode(input) !== null) return [];

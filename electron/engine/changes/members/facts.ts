@@ -77,7 +77,7 @@ export function outgoingMemberOf({ member, hosts }: MembersSituation): { member:
   return { member, host: { hostId: member.hostId, name: hosts.present } };
 }
 
-/** The order for the new node. Throws Error for a change that has none. */
+/** The request for the new node. Throws Error for a change that has none. */
 export function incomingMemberOf({ change, hosts }: MembersSituation): { change: NewMemberChange; host: NamedHost } {
   if (!('hostId' in change) || hosts.coming === null) throw new Error('the change adds no node');
   return { change, host: { hostId: change.hostId, name: hosts.coming } };

@@ -1,6 +1,6 @@
 /**
  * Adds a node to a running cluster: installs it, adds it as a learner, which does not vote, and makes it a voter when
- * it has caught up. A failure on the way does not affect the cluster.
+ * it has caught up. A failure in between does not affect the cluster.
  */
 import { posix } from 'node:path';
 import { dataDirOn } from '../../../../cluster-node/shared/contract/host/host-layout.ts';

@@ -35,7 +35,7 @@ const HAND_OVERS = 10;
 const REMOVE = { ...CLUSTER_WIDE_STEP, step: 'Remove from the cluster' };
 
 interface Cleaning {
-  /** A sentence that proves the host clean, after a space, or "". */
+  /** A sentence, with a leading space, confirming that the host is clean. Otherwise "". */
   readonly proof: string;
   /** Why files are left, and what to do. null: none are. */
   readonly left: string | null;
@@ -137,7 +137,7 @@ async function checkConsent({ parts, run, consent }: ClusterStepContext, member:
     throw consentOutdatedError(status, changesIn(status), `${member.name} was not removed.`);
 }
 
-/** Nobody watches a former member that has stood down, but another console may have recovered the cluster on it since. */
+/** A fenced former member is not monitored, but another console may since have recovered the cluster on that node. */
 async function refuseNewRival({ parts, cluster, run }: ClusterStepContext, member: StoredMember): Promise<void> {
   if (!member.former?.hasStoodDown || !parts.hosts.isReachable(member.hostId)) return;
   const outdated = { cluster, member, generation: generationOf(cluster) };

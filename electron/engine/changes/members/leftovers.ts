@@ -1,6 +1,6 @@
 /**
- * What becomes of changes that did not finish. An apply removes the nodes that were abandoned, and ends
- * half a move on the side that has all the data.
+ * Cleans up after unfinished changes. An apply removes abandoned nodes, and resolves an interrupted move in favour of
+ * the folder that has all the data.
  */
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import type { HostPlan } from '../../../contract/plan.ts';
@@ -92,7 +92,7 @@ export const removeLeftovers: RolloutStep = {
   async run(work) {
     const { parts, cluster, run } = work;
     const wait = { clusterId: cluster.clusterId, timeoutMs: timeoutsMs.start, signal: run.signal };
-    // The old copy stays until the node has shown that it works with the new one. The others may be a quorum earlier.
+    // Keep the old copy until this node works with the new copy. A quorum is no proof: the other nodes may form it.
     for (const member of startedMembers(work).filter(({ moving }) => moving?.isCopied)) {
       const works = await waitWhileProgressing(
         parts.nodes,
@@ -103,7 +103,7 @@ export const removeLeftovers: RolloutStep = {
     }
     for (const member of abandonedIn(parts.store, cluster.clusterId)) {
       await leaveCluster(work, member);
-      // From here on it is a removed node like any other, so a host that never answers holds up no further apply.
+      // Treat it as an ordinary removed node from now on, so that a dead host does not block later applies.
       const { isAbandoned: _, ...removed } = member;
       await cleanUpMember(work, removed).catch((error: unknown) => {
         if (run.signal.aborted) throw error;

@@ -1,7 +1,7 @@
 /**
  * Adds, removes, replaces and moves members, one at a time, while the cluster is running. The desired state is stored
- * before any host is changed, and each step first checks whether it was already done. So the same order continues an
- * interrupted change.
+ * before any host is changed, and each step first checks whether it was already done. So repeating the request resumes
+ * an interrupted change.
  */
 
 import type { MembersChange, MembersPreview } from '../../../contract/members.ts';

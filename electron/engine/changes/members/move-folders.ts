@@ -33,7 +33,7 @@ export const MOVE_STEPS = {
 };
 
 export interface DataMove {
-  /** As it was before this run. */
+  /** The member as it was before this run. */
   readonly member: StoredMember;
   readonly moving: NonNullable<StoredMember['moving']>;
   readonly place: HostPaths;
@@ -73,8 +73,8 @@ export function copyData(work: ClusterStepContext, move: DataMove): Promise<void
 }
 
 /**
- * The member with its move as far as its host shows it. A console that adopted the cluster may know less, because the
- * record does not reach every host and needs the authority's key.
+ * Returns the member with the move's progress as observed on its host. A console that adopted the cluster may know
+ * less, because the record does not reach every host and cannot be written without the CA key.
  */
 export async function withObservedMove(
   { parts, cluster, run }: ClusterStepContext,
@@ -96,7 +96,7 @@ function foldersOf(place: HostPaths, member: StoredMember, { from, to }: DataMov
   return { place: place.name, old: folderOf(from), new: folderOf(to), config, isBegun: member.moving !== null };
 }
 
-/** As the store has the member now. */
+/** The host's desired state for the member as it is currently stored. */
 export async function desiredHostOf(
   work: ClusterStepContext,
   { nodeId, clusterId }: StoredMember,

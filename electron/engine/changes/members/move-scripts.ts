@@ -32,10 +32,10 @@ export interface MoveFolders {
   readonly isBegun: boolean;
 }
 
-/** `isChosen`: the folder that is given up was chosen by the operator, so its empty parents go too. */
+/** `isChosen`: the operator chose the folder that is being deleted, so its empty parents are deleted too. */
 export type MoveAction = { readonly kind: 'copy' } | { readonly kind: 'undo' | 'delete'; readonly isChosen: boolean };
 
-/** The sync of the whole copy uses no CPU, and giving up would leave the node down. */
+/** Syncing the whole copy uses no CPU and so looks like a hang, and a timeout would leave the node down. */
 export const COPY_LIMITS = { patienceMs: 6 * 3_600_000 };
 const lastLine = (stdout: string) => stdout.trim().split('\n').at(-1) ?? '';
 
@@ -182,7 +182,7 @@ find "$part" \\( -type f -o -type d \\) -exec sync -- {} +
 mv -T -- "$part" "$new"`;
 }
 
-/** Gives up a move whose copy was not complete: the old folder gets its name back. The copy goes if its disk allows. */
+/** Abandons a move with an incomplete copy: renames the old folder back, and deletes the copy if possible. */
 export function undoScript(folders: Omit<MoveFolders, 'isBegun'>, { isChosen }: { isChosen: boolean }): string {
   const putBack = `[ ! -d "$old" ] || leftovers
 mv -T -- "$old.moved" "$old"

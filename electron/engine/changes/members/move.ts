@@ -176,7 +176,7 @@ async function startOnCopy(
   await apply.start();
   await apply.verify();
   await run.step(stepName(desired.host, CATCH_UP), async (report) => {
-    // A cluster without a quorum may get one by the move, for example if the node's disk was full.
+    // The move may restore a lost quorum, for example if the node's disk was full.
     const untilUnixMs = nodes.clock() + timeoutsMs.election;
     let lacksQuorum = false;
     const isPointless = (now: ClusterStatus) =>
@@ -188,7 +188,7 @@ async function startOnCopy(
   });
 }
 
-/** Only a quorum can show that the new folder works. Waiting for one would keep the lock from the repair. */
+/** Only a quorum can prove that the new folder works, but waiting for it would hold the lock and block a repair. */
 function withoutQuorum(status: ClusterStatus, { name }: StoredMember): FailureError {
   return new FailureError({
     kind: 'notLevel',

@@ -71,7 +71,7 @@ export async function newMemberOf(
   };
 }
 
-/** A node is stored with its slot before the cluster gives that out. Throws FailureError `unfinishedChangeError`. */
+/** A node's member slot is stored before the cluster assigns it. Throws FailureError `unfinishedChangeError`. */
 export function refuseTakenSlot({ name }: StoredCluster, stored: readonly StoredMember[], memberSlot: number): void {
   const node = stored.find((one) => one.memberSlot === memberSlot)?.name;
   if (node === undefined) return;
@@ -161,7 +161,7 @@ export async function newHostRefusals(
   ];
 }
 
-/** The change with the data folder that it means. */
+/** Returns the change with its implied data folder filled in. */
 export function withResolvedDataFolder(store: FleetStore, change: MembersChange): MembersChange {
   const replaced = replacedOn(store, change);
   if (replaced === null || change.kind !== 'replace' || !change.keepsDisk || change.dataFolder !== null) return change;
@@ -186,7 +186,7 @@ export function otherMemberOnHost(store: FleetStore, change: NewMemberChange): S
   return carried.find((member) => !member.isLeaving) ?? carried[0] ?? null;
 }
 
-/** Uses the requested ports. Otherwise those of an earlier attempt, of the replaced node, or of all other nodes. */
+/** Uses the requested ports, or else the ports of an earlier attempt, of the replaced node, or of all other nodes. */
 async function hostFor(parts: ClusterContext, change: NewMemberChange): Promise<PlannedHost> {
   const { store } = parts;
   const here = [otherMemberOnHost(store, change), replacedOn(store, change)].filter((one) => one !== null);

@@ -11,7 +11,7 @@ import { type JoinSteps, joinSteps } from './join.ts';
 import { leaveSteps, retryRemovalAdvice } from './leave.ts';
 import { checkServing, type StepSequence, reportFaultTolerance } from './work.ts';
 
-/** The command that gives this order. */
+/** The command that repeats this request. */
 export function remedyFor({ change, cluster, member, begun, hosts }: MembersFacts): Remedy {
   const folder = ('dataFolder' in change && (change.dataFolder ?? begun?.dataFolder)) || undefined;
   const host = hosts.coming ?? undefined;
@@ -72,7 +72,7 @@ function replacingElsewhere(facts: MembersFacts): StepSequence {
 
 /**
  * For a node whose data is lost or damaged. The old node goes first, because the new one uses its ports. So the host is
- * checked before anything is removed. The store has both nodes until the end, so that the same order continues.
+ * checked before anything is removed. The store has both nodes until the end, so that the change can resume.
  */
 function replacingInPlace(facts: MembersFacts): StepSequence {
   const { member, host } = outgoingMemberOf(facts);
@@ -111,11 +111,11 @@ function replacingInPlace(facts: MembersFacts): StepSequence {
   };
 }
 
-/** The steps until the new node has caught up, in a cluster that has lost no voter for it. */
+/** The steps up to the new node's catch-up, for a cluster in which no voter was removed first. */
 function asLearner({ node, choose, check, enlist, install, takeIn, start }: JoinSteps): ClusterStep[] {
   return [
     choose,
-    // Before the lock, because that is the first file that Synod creates there.
+    // Check before locking, because the lock is the first file that Synod creates on the host.
     check,
     { ...enlist, done: () => `${node().name} does not vote, so the cluster is as safe as before.` },
     install,

@@ -16,7 +16,7 @@ export interface FixRequest {
   readonly check: string;
   readonly fixId: string;
   readonly commands: readonly string[];
-  /** Those of the check that has offered the fix. */
+  /** The ports of the check that offered the fix. */
   readonly peerPort?: number | null | undefined;
   readonly clientPort?: number | null | undefined;
 }

@@ -46,7 +46,7 @@ export interface LinkHost {
 interface Listening {
   /** Ports that could not be opened, with the reason. */
   readonly taken: ReadonlyMap<number, string>;
-  /** Why it does not listen. null: it listens. */
+  /** Why the host is not listening. null: it is listening. */
   readonly why: string | null;
   /** Stops the listener. Resolves when its ports are free again, or if the host does not answer. Never rejects. */
   readonly end: () => Promise<void>;
@@ -139,7 +139,7 @@ interface Called {
   readonly logins: readonly LinkHost[];
   /** Results by address and port. */
   readonly calls: ReadonlyMap<string, ConnectResult>;
-  /** Why there are no results. null: there are. */
+  /** Why there are no results. null: there are results. */
   readonly why: string | null;
 }
 

@@ -1,4 +1,4 @@
-/** The account of the loss: what a recovery certainly keeps, what it may keep, and what nobody can know. Pure. */
+/** The data loss report: what a recovery certainly keeps, what it may keep, and what is unknown. Pure. */
 import type { DisplayOperation, DisplayValue } from '../../../../cluster-node/shared/contract/cluster/stored-slots.ts';
 import {
   pluralize,
@@ -67,7 +67,7 @@ export function summarizeDataLoss({
 
 /** The last samples of lost nodes count too, and what the survivors have heard from them. */
 function chosenAnywhere({ cluster, generation, status, plan }: Facts): number {
-  // The slots of another side say nothing about this one.
+  // The slots of a divergent log say nothing about this log.
   if (generation !== generationOf(cluster) || plan.isOneSide) return plan.knownUpTo;
   const samples = status.members.flatMap(({ observation }) => observation?.sample ?? []);
   const heard = samples.flatMap((sample) => [sample, ...sample.peers]).map(({ decidedUpTo }) => decidedUpTo ?? 0);

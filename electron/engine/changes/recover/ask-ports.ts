@@ -15,7 +15,7 @@ const SLOW_TIMEOUTS = { ...TIMEOUTS, connectMs: timeoutsMs.reports };
 export interface PortProbeResults {
   /** Names of the nodes that answered a linearizable read. */
   readonly serving: readonly string[];
-  /** Names of the nodes whose port is open, and that a certificate kept from being asked. Open connections outlast it. */
+  /** Names of the nodes whose port is open but whose TLS handshake failed. Existing connections may still work. */
   readonly unasked: readonly string[];
 }
 

@@ -40,7 +40,7 @@ export async function findRecoveryFacts(
   const last = cluster.beginnings?.at(-1);
   const hasSeed = last?.seed.isPlanted || existsSync(parts.seeds.pathOf(cluster.clusterId, generationOf(cluster)));
   const stage = unfinishedReseed(cluster)?.stage;
-  // An earlier release kept no order once the generation was seen to serve.
+  // Earlier releases deleted the stored request once the generation was seen to serve.
   const mayBeOfEarlier = stage === undefined && cluster.lifecycle === 'incomplete';
   const isUnfinished =
     stage === 'begun' || ((stage === 'served' || mayBeOfEarlier) && isServing(remains.status) === true);
@@ -64,7 +64,7 @@ export async function refuseWithoutKey(at: { parts: ClusterContext; cluster: Sto
   throw refusalError({ refusals: [text], remedies: [{ kind: 'applyPlan', cluster }] });
 }
 
-/** Asks only those of whom the status cannot tell. Without the authority's key nobody can be asked, and no recovery begins. */
+/** Probes only nodes with unknown status. Without the CA key, no node can be probed and no recovery begins. */
 async function portsOf({ nodes, store, keysOf }: ClusterContext, cluster: StoredCluster): Promise<PortProbeResults> {
   const { clusterId } = cluster;
   const members = isServing(nodes.status(clusterId)) === null ? store.listMembers(clusterId) : [];

@@ -24,9 +24,9 @@ export interface FoundNode {
   /** `away`: the host does not answer. `unreadable`: it does, and reading failed. */
   readonly trouble: { readonly kind: 'away' | 'unreadable'; readonly text: string } | null;
   readonly isWritable: boolean;
-  /** It has data, which cannot be read until its host has a runtime. `generationId` null: it has no intact superblock. */
+  /** The node has data that is unreadable until its host has a runtime. `generationId` null: no intact superblock. */
   readonly unread?: { readonly generationId: string | null };
-  /** Its host has no data, no configuration, and not the fence with which the present generation began. */
+  /** The node's host has no data, no configuration, and no fence from the start of the current generation. */
   readonly isEmptied?: boolean;
   /** The id of the generation for which its data was fenced. */
   readonly supersededBy?: string | undefined;
@@ -35,7 +35,7 @@ export interface FoundNode {
 
 export interface DiskSearch extends RemoteReadOptions {
   readonly cluster: StoredCluster;
-  /** Also reads the set-aside data of other generations. That of the present generation is always read. */
+  /** Also reads the set-aside data of other generations. The current generation's data is always read. */
   readonly withSetAside: boolean;
   readonly isRepeated?: true;
 }
@@ -103,7 +103,7 @@ export async function findNodeDisks(
     signal.throwIfAborted();
     const { message, stderr } = failureOf(error);
     const kind = on !== null && parts.hosts.isReachable(member.hostId) ? 'unreadable' : 'away';
-    // The connection may have died in an outage from which the host is back. Only a new one can tell.
+    // The connection may have died in an outage that has since ended. Only a new connection can show that.
     if (on !== null && kind === 'away' && !search.isRepeated)
       return findNodeDisks(parts, member, { ...search, isRepeated: true });
     return unreadableNode(parts, member, { kind, text: stderr?.trim().split('\n').at(-1) || message });

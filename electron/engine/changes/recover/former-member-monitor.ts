@@ -1,7 +1,7 @@
 /**
- * Makes nodes of earlier generations stand down as soon as their hosts answer, but only for a generation that has served.
- * Until then they may be the only cluster there is. It also acts in a console that did not do the recovery: there, a
- * sample of a later generation tells.
+ * Fences nodes of earlier generations as soon as their hosts answer, but only once the new generation has served. Until
+ * then, the old nodes may be the only cluster. This also runs in a console that did not perform the recovery, which
+ * learns of the new generation from samples.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Operation } from '../../../contract/model.ts';
@@ -35,7 +35,7 @@ export class FormerMemberMonitor {
     ];
   }
 
-  /** Begins nothing more. A command that has just seen a former member waits this long for it to stand down. */
+  /** Starts no new work. A command that has just seen a former member waits `patienceMs` for it to be fenced. */
   async close(patienceMs: number): Promise<void> {
     for (const stop of this.#stops) stop();
     const late = setTimeout(() => this.#closed.abort(), patienceMs);
@@ -61,7 +61,7 @@ export class FormerMemberMonitor {
     }
   }
 
-  /** The console that began the generation may have been killed before it saw that. */
+  /** The console that began the generation may have been killed before it saw the generation serve. */
   async #noteServed({ clusterId, generation }: StoredCluster): Promise<void> {
     const { store, operations, seeds } = this.#parts;
     // Samples have only the number, which another console may have used again after abandoning this generation.
@@ -106,7 +106,7 @@ export class FormerMemberMonitor {
       if (done === 'rival' && !former?.isRival)
         store.appendEvent({ ...about, level: 'bad', text: describeRivalGeneration(name) });
     } catch (error) {
-      // The status tells of it for as long as it lasts.
+      // Logging is enough, because the status reports the problem for as long as it lasts.
       log.info({ node: subject, failure: failureOf(error).message }, 'a former member has not stopped yet');
     }
   }

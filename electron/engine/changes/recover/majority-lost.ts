@@ -1,4 +1,4 @@
-/** A recovery is accepted for a majority that is lost. It may come back at any moment, so each step asks again. */
+/** The operator accepts a recovery because the majority is lost. It may return at any time, so each step rechecks. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { loginFor } from '../../hosts/port/host-port.ts';
 import { pingHost } from '../../hosts/port/probes.ts';
@@ -12,7 +12,7 @@ import type { ClusterContext } from '../install/host/context.ts';
 import { previewAgainAdvice } from '../runner/data-consent.ts';
 import { probeClientPorts } from './ask-ports.ts';
 
-/** A host that takes longer is still seen at its client port. */
+/** A slower host is still detected by probing its client port. */
 const ANSWERS_WITHIN_MS = 3000;
 
 /** `lost`: the nodes whose hosts did not answer when the recovery was accepted. Throws FailureError `consentOutdatedError`. */

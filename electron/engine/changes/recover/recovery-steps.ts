@@ -51,7 +51,7 @@ const BUILD = { ...CLUSTER_WIDE_STEP, step: 'Build the snapshot' };
 
 type Steps = Pick<ChangePlan<ProvisioningParts>, 'steps' | 'outcome'>;
 
-/** Lets the hosts be checked and get their programs before there is a seed. It is never stored. */
+/** A placeholder, so that hosts can be checked and get their programs before the seed exists. It is never stored. */
 const NO_SEED = { slot: 0, sha256: '0'.repeat(64), bytes: 0, revisionBump: 0, isPlanted: true };
 
 /** `facts`: as found while the nodes still ran. */
@@ -155,7 +155,7 @@ function lastSteps(replaced: number): ClusterStep[] {
   ];
 }
 
-/** Returns false if it failed and the loss is accepted. */
+/** Returns false if saving the node's in-memory data failed and the loss is accepted. */
 async function rescueMemory({ parts, cluster, run }: ClusterStepContext, toRescue: StoredMember, acceptLoss: boolean) {
   const save = async (report: StepReport) => {
     const routes = await parts.routes.asConsole(cluster, [toRescue]);
@@ -194,7 +194,7 @@ async function readAgain(
   const scan = { signal: run.signal, log, isStopped: true, asks: ({ nodeId }: StoredMember) => read.has(nodeId) };
   const { remains } = await run.step(READ_AGAIN, async () => {
     const found = await findSurvivingData(parts, before.cluster, { ...scan, without });
-    // The stop has replaced the notes on the disks with its own.
+    // Stopping the nodes has overwritten the earlier fence files on their disks.
     const now = {
       ...found,
       nodes: found.nodes.map((node, at) => ({ ...node, supersededBy: before.nodes[at]?.supersededBy })),
@@ -221,7 +221,7 @@ async function buildSeed(work: ClusterStepContext, { plan }: SurvivingData): Pro
   return salvaged;
 }
 
-/** Goes above the highest revision that this console knows clients may have seen. The bump covers the others. */
+/** Starts above the highest revision that clients are known to have seen. The bump covers unknown revisions. */
 export function recoverySeedOf(
   { slot, sha256, bytes, revision }: Pick<SalvagedSnapshot, 'slot' | 'sha256' | 'bytes' | 'revision'>,
   { cluster, status }: SurvivingData,
@@ -234,7 +234,7 @@ export function recoverySeedOf(
   );
 }
 
-/** Comes when the generation has served. After a failure, the survivors refuse the node and `FormerMemberMonitor` tries again. */
+/** Runs once the generation has served. If it fails, survivors reject the node and `FormerMemberMonitor` retries. */
 async function stopFormer({ parts, run, log, cluster: { clusterId } }: ClusterStepContext): Promise<void> {
   const cluster = parts.store.cluster(clusterId);
   const reached = parts.store

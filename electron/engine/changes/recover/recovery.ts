@@ -29,7 +29,7 @@ import { type RecoveryVerdict, recoveryVerdictOf } from './verdict.ts';
 type Agreed = Pick<RecoveryRequest, 'survivors' | 'acceptLoss'>;
 
 interface Order extends RecoveryChoice {
-  /** Missing: a preview. */
+  /** Omitted for a preview. */
   readonly agreed?: Agreed;
   /** Ends the reading for a preview. */
   readonly signal?: AbortSignal | undefined;
@@ -55,7 +55,7 @@ export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningParts> = {
     },
   },
   async observe(parts, { clusterId, without, agreed, signal = new AbortController().signal }, work) {
-    // The preview has waited for the other hosts. One that has come back since is connected by now.
+    // The preview already waited for the other hosts. Any host that has returned since is connected by now.
     const asks = ({ nodeId, hostId }: StoredMember) =>
       agreed === undefined || agreed.survivors.includes(nodeId) || parts.hosts.isReachable(hostId);
     const scan = { signal: work?.run.signal ?? signal, log: work?.log, asks, without };
@@ -173,12 +173,12 @@ async function abandonIfReturned(work: ClusterStepContext, cause: unknown): Prom
 }
 
 /**
- * A preview changes no host, so it cannot read the data on a reinstalled one. The recovery itself begins with that.
- * `survivors`: their ids, as in the preview.
+ * A preview changes no host, so it cannot read the data on a reinstalled host, which has no runtime. The recovery
+ * therefore installs missing runtimes first. `survivors`: the surviving nodes' ids, as in the preview.
  */
 const installMissingRuntimes = (survivors: readonly string[]): ClusterStep => ({
   title: 'Install the runtime where it is needed to read data',
-  // It takes the lock itself, because most recoveries change nothing here.
+  // The step takes the lock itself, because most recoveries change nothing here.
   risk: 'none',
   async run(work) {
     const { parts, cluster, claim } = work;

@@ -38,7 +38,7 @@ export interface SurvivingData {
 }
 
 export interface SurvivorSearch extends RemoteReadOptions {
-  /** Whether to ask this member's host. One that does not answer takes seconds. */
+  /** Whether to ask this member's host. An unreachable host costs several seconds. */
   readonly asks: (member: StoredMember) => boolean;
   /** The nodes were just stopped, so their last samples say nothing about what they hold. */
   readonly isStopped?: boolean;
@@ -110,7 +110,7 @@ export function unreadCurrentNodes({ cluster, nodes }: Pick<SurvivingData, 'clus
 
 /** When another console began a generation for which it has fenced these disks. null: none is known to have. */
 export function rivalGenerationSince({ cluster, nodes }: Pick<SurvivingData, 'cluster' | 'nodes'>): number | null {
-  // This console's own order fences them too.
+  // This console's own restore or recovery also fences the disks.
   if (cluster.order !== undefined) return null;
   const later = nodes
     .flatMap((node) => node.supersededBy ?? [])
@@ -126,7 +126,7 @@ export function isGenerationUnused(cluster: StoredCluster, nodes: readonly Found
   return isUnprovenGeneration(cluster) && !disksOf(nodes, generationIdOf(cluster)).some(isUsed);
 }
 
-/** True if the members that an interrupted recovery left behind have more than its seed, or are a quorum and so have all. */
+/** True if an interrupted recovery's former members have more data than its seed, or are a quorum with all writes. */
 function hasFormerGoneOn({ beginnings, generation }: StoredCluster, nodes: readonly FoundNode[]): boolean {
   const { seed, membersBefore = 0 } = beginnings?.at(-1) ?? {};
   const former = nodes
@@ -141,7 +141,7 @@ function hasFormerGoneOn({ beginnings, generation }: StoredCluster, nodes: reado
   );
 }
 
-/** A log that names no generation may be of any, so it is used only while there was never another than the first. */
+/** A log that names no generation could belong to any, so it is used only if the cluster has had just one. */
 function disksOf(nodes: readonly FoundNode[], generationId: string): SurveyedDisk[] {
   return nodes.flatMap(({ disks }) =>
     disks.filter(({ survey, source }) => {
@@ -170,7 +170,7 @@ async function withMemory(
   const { unused, isOneSide } = salvagePlanOf(parts, cluster, all, choice);
   const found = all.filter((disk) => !unused.some((one) => one.disk === disk));
   const backup = rescuePath(parts, cluster);
-  // The memory of a node is of the same side as its disk.
+  // If logs diverge, a node's memory has the same version of the log as its disk.
   const sided = found.flatMap((disk) => ('on' in disk.source ? [{ disk, member: disk.source.on.member }] : []));
   const memoryOf = (slot: number, isOf: (member: StoredMember) => boolean): SurveyedDisk[] => {
     const own = sided.find(({ member }) => isOf(member))?.disk.survey;

@@ -1,4 +1,4 @@
-/** Judges a recovery beside an unfinished restore or recovery. Pure. */
+/** Decides whether a recovery may run while another restore or recovery is unfinished. Pure. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { isSameCommand } from '../../../contract/reseed-command.ts';
 import {
@@ -16,7 +16,7 @@ import { isGenerationUnused, type SurvivingData } from './remains.ts';
 type Facts = Pick<SurvivingData, 'cluster' | 'nodes'> &
   Pick<PortProbeResults, 'serving'> & { readonly without: readonly string[] };
 
-/** `continues`: it would only finish an interrupted recovery. Empty: it may run. */
+/** `continues`: the recovery would only finish an interrupted recovery. Empty: it may run. */
 export function unfinishedOrderRefusals(facts: Facts, continues: boolean): Advice[] {
   const { cluster, nodes, without } = facts;
   const { command, stage } = unfinishedReseed(cluster) ?? {};
@@ -32,14 +32,14 @@ export function unfinishedOrderRefusals(facts: Facts, continues: boolean): Advic
   if (nodes.some(canBePutBack)) return [describeUnfinishedReseed(cluster) ?? []].flat();
   if (!isGenerationUnused(cluster, nodes)) return [];
   if (continues) return returned(facts);
-  // It cannot be abandoned without its lost node, and its other nodes must not take the place of a cluster that serves.
+  // The generation cannot be abandoned without its lost node, and its other nodes must not replace a serving cluster.
   const goesOn = ({ member, trouble, isWritable }: FoundNode) =>
     !member.isLeaving && !trouble && isWritable && !without.includes(member.nodeId);
   const back = nodes.filter(({ member }) => member.former && facts.serving.includes(member.name));
   return back.length > 0 && nodes.some(goesOn) ? [joinAdvice([describeBack(back), withoutMembers(facts)])] : [];
 }
 
-/** Finishing the recovery would give up what former members have done since, or could still give. */
+/** Finishing the recovery would discard writes that former members have made since, or could still contribute. */
 function returned(facts: Facts): Advice[] {
   const { cluster, nodes, serving } = facts;
   const { name, order, beginnings } = cluster;
@@ -82,7 +82,7 @@ function withoutMembers({ cluster, nodes }: Facts): Advice {
   );
 }
 
-/** What finishing gives up at nodes that were left out on purpose. Their disks may have had less when they were read. */
+/** Warns of writes that finishing discards on deliberately excluded nodes, whose logs may have grown since. */
 export function laterWritesWarnings({ cluster, nodes }: Pick<Facts, 'cluster' | 'nodes'>): Advice[] {
   if (!isGenerationUnused(cluster, nodes)) return [];
   const seedSlot = cluster.beginnings?.at(-1)?.seed.slot ?? 0;
@@ -101,7 +101,7 @@ export function unreadMembers({ nodes }: Pick<Facts, 'nodes'>): string[] {
   return nodes.filter((node) => !node.member.isLeaving && isUnread(node)).map(({ member }) => member.name);
 }
 
-/** An emptied host answers, and shows as little as one that is away. */
+/** A wiped host answers, but reveals no more than an unreachable host. */
 function isUnread({ trouble, disks }: FoundNode): boolean {
   return trouble !== null || disks.length === 0;
 }

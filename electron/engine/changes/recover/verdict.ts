@@ -23,7 +23,7 @@ import {
 } from './unfinished.ts';
 
 export interface RecoveryVerdict {
-  /** It only finishes an interrupted recovery. */
+  /** The run only finishes an interrupted recovery. */
   readonly continues: boolean;
   readonly nodes: RecoveredNode[];
   readonly refusals: readonly Advice[];
@@ -64,7 +64,7 @@ export function recoveryVerdictOf(facts: RecoveryFacts): RecoveryVerdict {
   return { continues, nodes, refusals, warnings: refusals.length === 0 ? warnings : [], losesAll };
 }
 
-/** It goes on without a minority that was emptied, or that is away while the others serve. After other losses it begins anew. */
+/** A recovery resumes without a minority that is wiped, or unreachable while the rest serve. Otherwise it restarts. */
 function isContinued({ isBegun, nodes, without, status }: RecoveryFacts): boolean {
   const members = nodes.filter(({ member }) => !member.isLeaving);
   const isSpared = ({ trouble }: FoundNode) => trouble?.kind === 'away' && isServing(status) === true;
@@ -86,7 +86,7 @@ function mayGoOn(node: FoundNode, { nodes, without, status }: RecoveryFacts): bo
   // An interrupted replacement has not yet deleted the removed node whose ports this node is meant to take.
   const lacksPorts = status.leaving.some((old) => !old.former && sharesPort(old, node.member));
   if (lacksPorts && node.disks.length === 0 && nodes.some((one) => one !== node && isFit(one, without))) return false;
-  // The data of a former member may be all that is left of some writes. It returns only if no member can go on.
+  // A former member may hold the only copy of some writes. It rejoins only if no current member survives.
   const isNeeded = !node.member.isLeaving || nodes.every((one) => one.member.isLeaving || !isFit(one, without));
   return isNeeded && isFit(node, without);
 }
@@ -176,7 +176,7 @@ function refusalsOf(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): 
   ];
 }
 
-/** Only the operator can say which side to keep. */
+/** Only the operator can say which of the divergent logs to keep. */
 function splitRefusals({ nodes, plan }: RecoveryFacts): Advice[] {
   const undecided = plan.unused.filter(({ why }) => why === 'undecided');
   if (undecided.length === 0) return [];
@@ -215,7 +215,7 @@ function restoreWarnings({ cluster, generation }: RecoveryFacts): Advice[] {
   return [advice(text, { kind: 'showSetAside', cluster: cluster.name })];
 }
 
-/** An apply keeps the members, the revision and the leases, so it is the better way if it can bring a quorum back. */
+/** An apply keeps the members, the revision and the leases, so it is preferable if it can bring a quorum back. */
 function reinstalledWarnings(facts: RecoveryFacts): Advice[] {
   const { cluster, nodes, status } = facts;
   const unread = unreadCurrentNodes(facts);

@@ -1,4 +1,4 @@
-/** Whether a restore is a new order or continues one, and whether what the operator accepted still holds. Pure. */
+/** Decides whether a restore is new or resumed, and whether the operator's consent still holds. Pure. */
 import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DataConsent } from '../../../contract/consent.ts';
 import { isSameCommand, type ReseedCommand } from '../../../contract/reseed-command.ts';
@@ -8,7 +8,7 @@ import { dataChangedSince } from '../runner/data-consent.ts';
 
 export type RestoreCommand = Exclude<ReseedCommand, { kind: 'recover' }>;
 
-/** `continues`: only the steps after "Begin the generation" are left. `isAnother`: it is not the unfinished order. */
+/** `continues`: only the steps after "Begin the generation" remain. `isAnother`: not the unfinished request. */
 export function judgeRestoreCommand(cluster: StoredCluster, command: RestoreCommand) {
   const unfinished = unfinishedReseed(cluster);
   if (unfinished === null) return { continues: false, isAnother: false };
@@ -18,7 +18,7 @@ export function judgeRestoreCommand(cluster: StoredCluster, command: RestoreComm
   return { continues: !isAnother && (stage === 'begun' || stage === 'served'), isAnother };
 }
 
-/** An earlier release stored no order, only what its generation began with. */
+/** An earlier release stored no request, only what its generation began with. */
 function isAsBegun({ beginnings }: StoredCluster, command: RestoreCommand): boolean {
   const last = beginnings?.at(-1);
   return last?.kind === command.kind && (command.kind !== 'restore' || last.seed.sha256 === command.sha256);
@@ -39,7 +39,7 @@ interface AboutToStop {
   readonly quorumSize: number;
 }
 
-/** The nodes that are not stopped keep the old data. They must be those that were accepted, and no quorum. null: they are. */
+/** Nodes that are not stopped keep the old data. null: the operator accepted these nodes, and they are no quorum. */
 export function whoKeepsOldData(
   accepted: DataConsent,
   { away, stopped, voters, quorumSize }: AboutToStop,

@@ -12,7 +12,7 @@ import { deleteSetAsideCopies, findSetAside } from './set-aside-data.ts';
 
 interface Order {
   readonly clusterId: string;
-  /** Those that the operator saw. Missing: all. */
+  /** The generations that the operator saw. Default: all. */
   readonly generations?: readonly number[] | undefined;
 }
 

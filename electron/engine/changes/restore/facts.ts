@@ -1,4 +1,4 @@
-/** Reads what a restore in place depends on: its source, the hosts that answer, and any unfinished order. */
+/** Reads what a restore in place depends on: its source, the hosts that answer, and any unfinished request. */
 
 import type { ClusterKeysView } from '../../../contract/certificates.ts';
 import type { KeyChanges, RestoreInPlace } from '../../../contract/restore.ts';
@@ -38,7 +38,7 @@ export interface RestoreFacts {
   readonly away: readonly string[];
   /** Names of the nodes that were stopped on purpose. */
   readonly stopped: readonly string[];
-  /** One of its certificates has expired. */
+  /** One of the cluster's certificates has expired. */
   readonly isExpired: boolean;
   readonly certificates?: ClusterKeysView | null;
   readonly source: ResolvedRestoreSource;
@@ -49,9 +49,9 @@ export interface RestoreFacts {
   readonly auth: Readonly<Record<'now' | 'after', boolean | null>>;
   /** The release that this console installs. */
   readonly releaseVersion: string;
-  /** Why this console's record is out of date. null: it is not, or the run is yet to find that. */
+  /** Why this console's record is outdated. null: it is current, or the run has not checked yet. */
   readonly behind: Advice | null;
-  /** The CA key is missing, or another order is unfinished. */
+  /** The CA key is missing, or another restore or recovery is unfinished. */
   readonly refusal?: FailureError | null;
 }
 
@@ -61,7 +61,7 @@ const NOT_COMPARED = { keys: null, auth: { now: null, after: null } };
 export async function observeRestore(parts: ClusterContext, order: RestoreInput): Promise<RestoreFacts> {
   const before = parts.store.cluster(order.clusterId);
   const [source, found] = await Promise.all([sourceOf(parts, before, order), circumstancesOf(parts, before)]);
-  // The nodes may have been heard meanwhile, and have told that they serve.
+  // Reread the cluster, because its nodes may have reported in the meantime that they are serving.
   const cluster = parts.store.cluster(order.clusterId);
   const { continues, isAnother } = judgeRestoreCommand(cluster, source.command(order.revisionBump));
   const other = isAnother ? blockingReseedAdvice(parts.nodes.status(cluster.clusterId)) : null;
@@ -104,7 +104,7 @@ async function sourceOf(
   );
 }
 
-/** An engine that has just started must first hear the nodes, which may have served since it was killed. */
+/** A newly started engine must wait for samples first, because the nodes may have served while it was down. */
 async function stillUnfinished({ nodes }: ClusterContext, cluster: StoredCluster): Promise<Advice | null> {
   const blocking = () => blockingReseedAdvice(nodes.status(cluster.clusterId));
   if (blocking() !== null) await awaitReports(nodes, cluster, ({ members }) => members.every(({ fresh }) => fresh));

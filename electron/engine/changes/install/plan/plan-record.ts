@@ -35,7 +35,7 @@ export const clusterDraftSchema = z.object({
   place: installModeSchema,
   settings: clusterSettingsSchema.optional(),
   timeouts: timeoutsSchema.optional(),
-  /** The name of its intermediate. */
+  /** The name of the cluster's intermediate CA. */
   ca: nameSchema.optional(),
   /** As PEM. */
   clientCas: z.array(z.string()).optional(),

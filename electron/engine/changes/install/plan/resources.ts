@@ -18,7 +18,7 @@ export const removalPhases = ['Stop node', 'Remove data', 'Remove programs'] as 
 /** All steps of a phase appear as one step of the operation. */
 export type HostPhase = (typeof installPhases)[number] | (typeof removalPhases)[number];
 
-/** Owner null: the login. Then its umask and group do not matter. */
+/** A null owner means the SSH user. That user's umask and group are then ignored. */
 export interface FileAccess {
   readonly owner: string | null;
   readonly group: string | null;
@@ -37,7 +37,7 @@ export interface FileResource {
   readonly digest: string | null;
   /** The content is never shown. */
   readonly secret: boolean;
-  /** A running node loads it by itself, or does not use it. */
+  /** A running node reloads the file automatically, or does not use it. */
   readonly needsNoRestart?: boolean;
   /** The file is only needed on a host that has this path. */
   readonly onlyWith?: string;
@@ -63,7 +63,7 @@ export interface ServiceResource {
   readonly name: string;
 }
 
-/** A data folder that holds nothing of an earlier generation, except in the folders for that. */
+/** A data folder that holds no data of an earlier generation, except in its set-aside folders. */
 export interface SetAsideResource {
   readonly phase: HostPhase;
   readonly kind: 'setAside';
@@ -83,7 +83,7 @@ export type HostResource =
 
 type Other =
   | { readonly kind: 'user'; readonly name: string; readonly home: string }
-  /** `withFiles`: the files in it go to its owner too. */
+  /** `withFiles`: the files in the folder get the same owner. */
   | { readonly kind: 'folder'; readonly path: string; readonly access: FileAccess; readonly withFiles?: boolean }
   | { readonly kind: 'link'; readonly path: string; readonly to: string; readonly needsNoRestart?: boolean }
   /** An active timer of the host's systemd. */
@@ -93,7 +93,7 @@ type Other =
   /** A socket on which the host's systemd listens. */
   | { readonly kind: 'socket'; readonly name: string }
   | { readonly kind: 'noSocket'; readonly name: string }
-  /** A login that lingers. `path`: logind's file. `note`: Synod's file, which says that it has turned this on. */
+  /** Enabled systemd lingering. `path`: logind's file. `note`: the marker file that shows that Synod enabled it. */
   | {
       readonly kind: 'linger';
       readonly path: string;
@@ -101,7 +101,7 @@ type Other =
       readonly user: string;
       readonly bySudo: boolean;
     }
-  /** Lingering that Synod has turned on is off again. `path`: the note. */
+  /** Disables lingering that Synod enabled. `path`: Synod's marker file. */
   | { readonly kind: 'noLinger'; readonly path: string; readonly user: string }
   /** A service that is stopped and disabled. */
   | { readonly kind: 'noService'; readonly nodeId: string; readonly unit: NodeUnit }
@@ -111,7 +111,7 @@ type Other =
   | {
       readonly kind: 'noTree';
       readonly path: string;
-      /** Its files are notes of the tables of nftables that begin like this. Those are deleted first. */
+      /** The folder's files record nftables tables whose names have this prefix. Those tables are deleted first. */
       readonly tablePrefix?: string;
     }
   /** A folder to delete if it is empty. */
@@ -137,7 +137,7 @@ export function resourceLabel(resource: HostResource): string {
   }
 }
 
-/** The units beside the node's own that a resource starts or stops. */
+/** The units that a resource starts or stops, other than the node's own unit. */
 export function resourceUnitsOf(resource: HostResource): string[] {
   const { kind } = resource;
   if (kind === 'noTimer') return [resource.name, resource.service];

@@ -54,18 +54,18 @@ export interface SalvagePlan<Disk> {
   readonly knownUpTo: Slot;
   /** The disks are a quorum and have lost nothing, so the log has every chosen value. */
   readonly isComplete: boolean;
-  /** Logs are known to differ, so acknowledged writes of any age may be on another side. */
+  /** The logs are known to diverge, so acknowledged writes of any age may exist only on excluded disks. */
   readonly isOneSide: boolean;
-  /** The disks that are left out for that reason. */
+  /** The disks that are excluded because the logs diverge. */
   readonly unused: readonly UnusedDisk<Disk>[];
 }
 
 type Accepted = DiskSurvey['accepted'];
 
 export interface SalvageOptions {
-  /** Member slots whose disks give way where logs differ and no majority has taken a side. */
+  /** Member slots whose disks are excluded if logs diverge and no version has a majority. */
   readonly without?: readonly number[];
-  /** The slot that the generation began with. All sides have that much. */
+  /** The slot that the generation began with. All logs agree up to this slot. */
   readonly seedSlot?: Slot;
 }
 
@@ -131,7 +131,7 @@ function highestAccepted<Disk extends SalvagedDisk>(
     (one, other) => (ballotOf(other) > ballotOf(one) ? other : one),
     undefined,
   );
-  // The chosen value was lost under a higher ballot, so this may be one that it replaced.
+  // The chosen value had a higher ballot and was lost, so this value may be an older proposal that it replaced.
   const isReplaced = disks.some(({ survey }) => (rangeOf(survey.damaged, slot)?.ballot ?? 0) > ballotOf(best));
   return isChosen && isReplaced ? undefined : best;
 }
@@ -141,8 +141,8 @@ function rangeOf<Range extends SlotRange>(ranges: readonly Range[], slot: Slot):
 }
 
 /**
- * Whether the whole disks are a phase 1 quorum of the newest chosen configuration and of every later one that they
- * have accepted. Then no configuration can have been chosen that they do not know.
+ * Whether the intact disks are a phase 1 quorum of the newest chosen configuration and of every later configuration
+ * that they have accepted. Then no configuration can have been chosen that they do not know.
  */
 function isQuorum(disks: readonly SalvagedDisk[], first: Configuration): boolean {
   const seen = disks.flatMap(({ survey }) => survey.configurations);
@@ -158,7 +158,7 @@ function isQuorum(disks: readonly SalvagedDisk[], first: Configuration): boolean
     .every((one) => votersOf(one).filter((voter) => whole.has(voter)).length >= quorumSizesOf(one).phase1);
 }
 
-/** A disk that was set up again, or reset to an older copy, looks whole. Only its peers know that it had more. */
+/** A disk that was reinitialized or reverted to an older copy looks intact. Only peers know that it lost votes. */
 export function hasForgottenVotes(
   { memberSlot, survey: { mark } }: SalvagedDisk,
   disks: readonly SalvagedDisk[],

@@ -1,6 +1,6 @@
 /**
- * Decides whether a node's data folder still holds an earlier generation, which is then set aside. The notes of birth
- * tell: a node writes one for each generation in which it has run. A reinstalled host has only the superblock.
+ * Decides whether a node's data folder still holds an earlier generation, which is then set aside. A node writes a
+ * first-start record for each generation in which it runs. A reinstalled host has only the superblock.
  */
 import * as z from 'zod';
 import { parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';

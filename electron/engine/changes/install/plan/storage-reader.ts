@@ -1,5 +1,5 @@
 /**
- * The units that tell a node in the system place the state of LVM mirrors, multipath, btrfs and ZFS. The service runs as
+ * The units that give a node in `system` mode the state of LVM mirrors, multipath, btrfs and ZFS. The service runs as
  * root, and only while a node whose data lies on one of these is connected.
  */
 import {

@@ -39,7 +39,7 @@ export function nodeUnitText(node: UnitInput): string {
   return node.place.unit.scope === 'system' ? `${systemUnit(node)}# ${DOWNGRADE_NOTE}\n` : userUnit(node);
 }
 
-/** ProtectHome and PrivateTmp hide these from a node in the system place. */
+/** ProtectHome and PrivateTmp hide these folders from a node in `system` mode. */
 export const HIDDEN_FOLDERS = ['/home', '/root', '/run/user', '/tmp', '/var/tmp'];
 
 const FIRST_UNPRIVILEGED_PORT = 1024;
@@ -178,7 +178,7 @@ export function nodeProgramOf({ versionLinks }: NodePaths): string {
   return `${program} ${quoteForUnit(`${versionLinks.release}/synod-node.cjs`)}`;
 }
 
-/** Unit files beside the node's, by their paths, and the link that starts `trigger` with the host. */
+/** Additional unit files, keyed by path, and the symlink that starts `trigger` at boot. */
 export function enabledUnits(
   trigger: NodeUnit,
   texts: Readonly<Record<string, string>>,

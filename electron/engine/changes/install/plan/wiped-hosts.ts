@@ -1,7 +1,7 @@
 /**
- * On a host that was set up again, a node cannot know that it has run before. Its peers refuse it. But a majority of
- * such founders would elect a leader among themselves, and serve an empty store under the cluster's name. Once installed,
- * such a node looks like any other, so even the first is refused: hosts may be emptied in turn. Pure.
+ * On a reinstalled host, a node cannot know that it has run before. Its peers refuse it. But a majority of such
+ * founders would elect a leader among themselves, and serve an empty database under the cluster's name. Once installed,
+ * such a node looks like any other, so even the first is refused: hosts may be wiped one by one. Pure.
  */
 import * as z from 'zod';
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
@@ -11,15 +11,15 @@ import { isUnprovenGeneration } from '../../../monitoring/status/unfinished-orde
 import { type Advice, advice, joinAdvice } from '../../../state/failures/pure/advice.ts';
 import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';
 
-/** What a host has of its node. */
+/** Which of its node's files a host still has. */
 export interface NodeFilesOnHost {
   readonly config: boolean;
   readonly data: boolean;
-  /** The generation of that data. Missing: it names none. */
+  /** The generation of the data. Omitted if the data names no generation. */
   readonly generationId?: string | undefined;
   /** The snapshot that the present generation begins with. */
   readonly seed: boolean;
-  /** Member slots of the peers that its node has met. */
+  /** Member slots of the peers that the host's node has ever connected to. */
   readonly met: readonly number[];
 }
 
@@ -45,13 +45,13 @@ interface KnownCluster
   readonly founders: readonly unknown[];
 }
 
-/** The members of which nothing is left, if one of them may have voted. They must not be installed again. */
+/** The members whose files are all gone, if any of them may have voted. They must not be reinstalled. */
 export function wipedMembers<Member extends SeenMember>(known: KnownCluster, members: readonly Member[]): Member[] {
   const { lifecycle, founders, beginnings, wasProvisioned } = known;
   const isCreation = lifecycle !== 'provisioned' && wasProvisioned !== true && beginnings === undefined;
   // A creation starts no node before a majority is installed.
   if (isCreation && members.every(({ holds }) => holds?.data === false)) return [];
-  // A host that was empty before a restore has its fence as data. From an earlier release it has only the seed.
+  // On a host that was empty before a restore, the fence counts as data. Earlier releases left only the seed.
   const isLeft = ({ config, data, seed, generationId = generationIdOf(known) }: NodeFilesOnHost) =>
     config || (isUnprovenGeneration(known) ? data || seed : data && generationId === generationIdOf(known));
   const emptied = members.filter(({ holds }) => holds !== undefined && !isLeft(holds));
@@ -70,7 +70,7 @@ export function wipedHostsRefusal(known: KnownCluster, members: readonly SeenMem
   if (emptied.length === 0 || (hasMajority && isUnprovenGeneration(known))) return null;
   const refusal = describeWipedNodes(known.name, emptied, canReplace(emptied, members) ? 'replace' : 'recover');
   if (members.some(({ holds }) => holds === undefined || holds.config || holds.data)) return refusal;
-  // A destruction leaves no record. It is not among the remedies, because it would delete the CA key of a lost cluster.
+  // Destroying leaves no record. It is not offered as a remedy, because it would delete a lost cluster's CA key.
   return joinAdvice([refusal, 'If another console has destroyed the cluster, destroy it here too.']);
 }
 

@@ -81,7 +81,7 @@ export function archiveParts(parts: PointInTimeParts): ArchiveParts {
   };
 }
 
-/** What one call of a shell reads. */
+/** Identifies the archived history that one API call reads. */
 export interface ArchiveRequest {
   readonly clusterId: string;
   readonly identity: string;
@@ -228,7 +228,7 @@ export class LogArchives {
     }
   }
 
-  /** A file that turns out to be bad is left out, and the route is chosen again. */
+  /** A file that turns out to be bad is left out, and the replay is planned again. */
   async #load(wanted: ArchiveRequest & RevisionRange, all: ArchivedFiles, work: FetchContext): Promise<HistoryProcess> {
     const { program, memory } = this.#parts;
     const { from } = wanted;

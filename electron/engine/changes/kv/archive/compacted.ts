@@ -78,7 +78,7 @@ export async function lastCompaction({ nodesFor }: DataParts, asked: KeyHistoryQ
 }
 
 export function describeCompaction({ revision, atUnixMs }: Compaction, { isArchived = false } = {}): string {
-  // Rounded up, so that the time works when it is typed.
+  // Rounded up, so that the displayed time is accepted as input.
   const time = atUnixMs === null ? null : formatZonedTime(Math.ceil(atUnixMs / 1000) * 1000);
   const rest = isArchived
     ? 'The archived log was not searched'
@@ -98,7 +98,7 @@ export function notArchivedError(compaction: Compaction): FailureError {
 
 export const isCompacted = (error: unknown): boolean => error instanceof EtcdCallError && error.refusal === 'compacted';
 
-/** Returns parts whose calls go through `route`, which is given each connection to a node. */
+/** Returns a copy of `parts` in which `route` wraps each connection to a node. */
 export function withCallRouter(parts: DataParts, route: (node: EtcdChannel) => EtcdChannel['unary']): DataParts {
   const through = (node: EtcdChannel): EtcdChannel => ({
     unary: route(node),

@@ -26,7 +26,7 @@ export interface ArchivedFiles extends StoredArchive {
 
 /** The archive lacks some revisions. */
 export class ArchiveGap extends FailureError {
-  /** The last point before them that it has. null: it has nothing older. */
+  /** The last archived position before the gap. null: the archive has nothing older. */
   readonly before: ArchivePosition | null;
 
   constructor(facts: Pick<FailureFacts, 'message' | 'nextStep'>, before: ArchivePosition | null) {
@@ -44,7 +44,7 @@ export function replayPlanCovering({ from, upTo, isToEnd }: RevisionRange, usabl
   for (const backup of backups.slice(Math.max(base, 0))) {
     const segments = segmentsAfter(backup, usable.pieces).filter(({ firstSlot, lastSlot }) => firstSlot <= lastSlot);
     const needed = [backup, ...segments].findIndex(({ revision }) => revision >= upTo);
-    // One more segment has the writes that were in flight at the end of the last one.
+    // Include one more segment, for the writes that were in flight when the last needed segment ended.
     if (needed !== -1) return { backup, pieces: isToEnd ? segments : segments.slice(0, needed + 1) };
   }
   return null;

@@ -74,7 +74,7 @@ export async function versionsWithArchive(parts: KeyHistoryParts, asked: KeyVers
     hasEnough: () => versions.at(-1)?.version === 1,
     async read(nodesFor, upTo) {
       const page = await versionsOfKey(nodesFor, { ...asked, revision: upTo, limit: limit - versions.length });
-      // A backup also has the last version from before its history.
+      // A backup also contains the key's last version from before the backup's history begins.
       versions.push(...page.versions.filter((one) => one.revision <= older()));
       return page.hasMore ? older() : null;
     },
@@ -94,11 +94,11 @@ interface Walk {
   readonly hasEnough: () => boolean;
   /** Reads backwards from `upTo`. Returns the revision to continue at if the page is full, or else null. */
   readonly read: (nodesFor: NodeSelector, upTo: number) => Promise<number | null>;
-  /** The newest revision that may have further results, if the results so far tell. */
+  /** The newest revision that may have further results, if the results so far determine it. */
   readonly older?: () => number;
 }
 
-/** Results are returned even if the rest cannot be read. Without any, that is a failure. */
+/** Returns partial results if the rest cannot be read. Fails only if there are no results at all. */
 async function walkBack(
   parts: KeyHistoryParts,
   asked: Listing,

@@ -86,7 +86,7 @@ export async function archiveFallbackFor(
   return { archive, compactedUpTo: revision };
 }
 
-/** Loads revisions that include the one which the cluster had at a compacted time. */
+/** Loads a range that includes the revision which was current at a compacted time. */
 export async function revisionsAround(
   { archives, request }: ArchiveHandle,
   { atUnixMs, compactedUpTo, isToEnd = false }: { atUnixMs: number; compactedUpTo: number; isToEnd?: boolean },

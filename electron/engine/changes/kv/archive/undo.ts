@@ -1,7 +1,7 @@
 /**
  * Plans an undo of compacted changes. The cluster's latest changes and leases are appended to the archived history,
- * which is then that of a node that never compacted. So the same rules decide about each key, and the cluster checks
- * the writes in the same way.
+ * which then equals the history of a node that never compacted. So the same rules decide about each key, and the
+ * cluster checks the writes in the same way.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspectionPath, type TailChange } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
@@ -70,7 +70,7 @@ export function undoStepWithArchive(parts: KeyHistoryParts, step: UndoStep): Pro
 
 const revisionBefore = ({ spans }: Pick<UndoStep['plan'], 'spans'>) => Math.max((spans[0]?.[0] ?? 0) - 1, 1);
 
-/** Gives `read` the history from `from` up to now, without a hole. */
+/** Gives `read` the history from `from` up to now, without gaps. */
 async function useJoined<T>(
   node: EtcdChannel,
   { archives, request, from }: ArchiveHandle & { from: number },
@@ -88,7 +88,7 @@ async function useJoined<T>(
   } catch (error) {
     if (!isCompacted(error)) throw error;
   }
-  // A compaction has overtaken the replay, and could do so again. So the changes are collected during the next one.
+  // A compaction has overtaken the replay and could do so again, so collect new changes during the next replay.
   const { revision } = await historyBounds(client, false);
   const loaded = new AbortController();
   const followed = follow(client, revision, loaded.signal);
@@ -127,7 +127,7 @@ async function follow(client: EtcdClient, revision: number, signal: AbortSignal)
   return parts;
 }
 
-/** Whole revisions, up to the one that the cluster has at the first request. */
+/** Yields complete revisions, up to the cluster's revision at the time of the first request. */
 async function* tailAfter(client: EtcdClient, revision: number): AsyncGenerator<Append> {
   const cursor = { after: revision, upTo: null as number | null, serializable: false };
   let partial = { changes: [] as TailChange[], orderId: '' };

@@ -29,9 +29,9 @@ export const hostConfinementSchema = z.object({
   selinuxLogin: z.string().optional(),
   /** The boolean that forbids executable memory now: Debian's policy has the first, and Red Hat's the second. */
   selinuxBoolean: z.enum(['allow_execmem', 'deny_execmem']).optional(),
-  /** A type on the way to the programs that is not meant for programs. */
+  /** An SELinux type in the programs' path that is not meant for executables. */
   selinuxLabel: z.string().optional(),
-  /** `oneFile`: it refuses, and has no rules.d, as before RHEL 8.6. */
+  /** `oneFile`: fapolicyd denies the programs and has no rules.d, as before RHEL 8.6. */
   fapolicyd: z.enum(['unreadable', 'permissive', 'allows', 'oneFile', 'refuses']).optional(),
 });
 export type HostConfinement = z.infer<typeof hostConfinementSchema>;

@@ -154,7 +154,7 @@ export interface HostProbe {
   };
   readonly virtual: string | null;
   readonly confinement: HostConfinement;
-  /** The nodes that have a folder here, in either place. */
+  /** The nodes that have a folder here, in either installation mode. */
   readonly nodeIds: readonly string[];
   readonly memoryErrors: { readonly corrected: number; readonly uncorrected: number } | null;
   /** Drives that hold the data and report their state. */

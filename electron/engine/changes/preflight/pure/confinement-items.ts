@@ -6,7 +6,7 @@ import type { HostConfinement } from '../probes/confinement.ts';
 
 const [PROGRAMS = ''] = hostPaths('system').roots;
 const FAPOLICYD_RULE = `allow perm=any all : dir=${PROGRAMS}/`;
-/** It comes before the rules that deny, which begin at 30. */
+/** This file sorts before the deny rules, whose numbers begin at 30. */
 const RULES_FILE = '/etc/fapolicyd/rules.d/25-synod.rules';
 const RELOAD = 'systemctl restart fapolicyd.service';
 const SYSTEM_ONLY = 'Use the system installation mode, because programs in home directories are not allowed to run.';

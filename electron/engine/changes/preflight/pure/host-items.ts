@@ -65,7 +65,7 @@ export function hostChecks(input: HostCheckInput): CheckItem[] {
   const { host, gathered, dataDir, probe } = input;
   const { at, fileSystem: disk } = probe.data;
   const node = nodeAddressesOf(host.view);
-  // A node that listens everywhere is reached through the interface with the address that it tells.
+  // A node that listens on all interfaces is reached through the interface of its advertised address.
   const arrival = ({ resolved }: OwnAddress, advertised: string) =>
     resolved === null || isWildcard(resolved) ? advertised : resolved;
   const address = arrival(gathered.ownAddress, node.address);
@@ -94,7 +94,7 @@ function lifetimeItem({ host, gathered, probe }: HostCheckInput): CheckItem {
     : { ...item, fix: enableLingering(gathered.facts.user) };
 }
 
-/** Two logins on one machine see the same nodes of the system place. */
+/** Two users on one machine see the same nodes that are installed in `system` mode. */
 function copyItems({ host, others, members }: HostCheckInput): CheckItem[] {
   const copies = members.flatMap(({ nodeId, hostId, name, cluster }) => {
     const owner = others.find(({ view }) => view.hostId === hostId);

@@ -13,7 +13,7 @@ export interface LinkContext {
   readonly listener: 'listening' | 'taken' | 'none';
   /** null: there is no result for this target. */
   readonly call: ConnectResult | null;
-  /** If the other host listens on another address than the one that was called, or that was a name. */
+  /** Set if the target was a host name, or if the other host listens on a different address. */
   readonly named?: { readonly name: string; readonly bound: string };
   /** The address is one for clients, which the hosts need not reach. */
   readonly isOnlyForClients?: boolean;

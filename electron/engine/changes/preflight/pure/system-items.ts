@@ -169,7 +169,7 @@ function firewalldItem(firewalld: Firewalld, { address, clientAddress = address,
   });
   const shut = passages.filter(({ forOthers, only }) => forOthers === 'shut' && only.length === 0);
   const denied = shut.find(({ deniedBy }) => deniedBy !== null);
-  // A fix is for one zone. If the other port is shut in another, the next check shows it.
+  // A fix covers one zone. If the other port is closed in another zone, the next check reports it.
   const zone = (denied ?? shut[0])?.zone ?? zoneFor(firewalld, address);
   if (denied !== undefined) {
     const nextStep = `Remove that rule from the zone ${zone}, or allow the port with a rich rule with a lower priority number.`;
