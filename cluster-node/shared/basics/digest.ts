@@ -21,14 +21,14 @@ function buildTables(): Int32Array {
 export interface DigestPart {
   readonly start: number;
   readonly end: number;
-  /** The CRC of what came before. */
+  /** The CRC of the preceding bytes. */
   readonly seed: number;
 }
 
 const LONG_BYTES = 512;
 let digestOfLong: ((value: Uint8Array) => number) | null = null;
 
-/** A process that has zlib lends its CRC-32, which gives the same and is several times as fast for long values. */
+/** Installs zlib's CRC-32, which gives the same result and is several times as fast for long values. */
 export function setNativeCrc32(crc32: (value: Uint8Array) => number): void {
   digestOfLong = crc32;
 }
@@ -39,7 +39,7 @@ export function crc32Of(value: Uint8Array): number {
   return crc32OfRange(value, { start: 0, end: value.length, seed: 0 });
 }
 
-/** The same for `bytes[start..end)`. */
+/** CRC-32 of `bytes[start..end)`. */
 export function crc32OfRange(bytes: Uint8Array, { start, end, seed }: DigestPart): number {
   const tables = TABLES;
   let crc = ~seed;

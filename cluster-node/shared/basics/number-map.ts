@@ -15,7 +15,7 @@ const SPREAD = 0x9e3779b1;
 
 export class NumberMap<Value> {
   #size = 0;
-  /** The key of the value at the same place. */
+  /** Each key has the same index as its value. */
   #keys = freeKeys(LEAST_ROOM);
   #values: (Value | undefined)[] = freeValues(LEAST_ROOM);
 
@@ -46,7 +46,7 @@ export class NumberMap<Value> {
     this.#values[place] = value;
   }
 
-  /** False when it was not there. */
+  /** Returns false if the key was not in the map. */
   delete(key: number): boolean {
     const place = this.#placeOf(key);
     if (this.#keys[place] === FREE) return false;
@@ -75,7 +75,7 @@ export class NumberMap<Value> {
     return Array.from(this.keys(), (key) => this.get(key) as Value);
   }
 
-  /** The place of the key, or the free place where it would go. */
+  /** The index of the key, or the free index where it would be inserted. */
   #placeOf(key: number): number {
     const keys = this.#keys;
     let place = this.#homeOf(key);

@@ -1,4 +1,4 @@
-/** Writes out the control characters in text from users and hosts: a line break as `\n`, an escape as `\x1b`. */
+/** Escapes the control characters in text from users and hosts: a line break as `\n`, an escape as `\x1b`. */
 
 /** Characters that move the cursor, start a command to the terminal, or reorder the text. */
 const CONTROLS = /[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu;
@@ -10,7 +10,7 @@ export function printable(text: string): string {
   return text.replace(CONTROLS, (one) => NAMES[one] ?? (one < '\x80' ? `\\x${hex(one, 2)}` : `\\u${hex(one, 4)}`));
 }
 
-/** The same JSON value. JSON.stringify escapes only the first 32 control characters. */
+/** Escapes control characters without changing the JSON value. JSON.stringify escapes only the first 32. */
 export function printableJson(json: string): string {
   return json.replace(CONTROLS, (one) => `\\u${hex(one, 4)}`);
 }

@@ -1,17 +1,17 @@
 /**
- * The one way to wait: a wait ends when progress has stopped, not when a total has passed. Time is counted in steps of
- * a timer, so time in which this process stood still does not count.
+ * A timeout that expires when progress stops, not after a total duration. Time is counted in timer steps, so time
+ * during which this process was suspended does not count.
  */
 
 const STEPS = 4;
 const MAX_STEP_MS = 1000;
-/** A sign of life is no progress, so it only stretches the wait. */
+/** A sign of life is not progress, so it extends the timeout by at most this factor. */
 const STRETCH = 20;
 
 export interface ProgressSigns {
-  /** True while the other side is known to be alive and slow, but cannot tell how far it is. */
+  /** True while the other side is known to be alive and slow, but cannot report its progress. */
   readonly isSlow?: (() => boolean) | undefined;
-  /** Asked after each quarter of the limit in silence. A figure that has grown is a sign of life. null: unknown. */
+  /** Called after each quarter of the limit without progress. A higher result is a sign of life. null: unknown. */
   readonly measure?: (() => Promise<number | null>) | undefined;
 }
 
@@ -26,7 +26,7 @@ export class ProgressTimeout {
   #measuredAtMs = 0;
   #isMeasuring = false;
   #figure: number | null = null;
-  /** How often the figure has grown since the last progress. */
+  /** How often the result of `measure` has increased since the last progress. */
   #gains = 0;
 
   /** Calls `onEnd` once, after `limitMs` without progress. */
@@ -60,7 +60,8 @@ export class ProgressTimeout {
 
   #endStep(): void {
     const { beganAtMs, lengthMs, followsStandstill } = this.#step;
-    // The answer may be waiting to be read. Every second step counts, so a wait also ends in a process that is always late.
+    // After a stall, the response may be waiting to be read, so skip this step. Never skip two in a row, so that the
+    // timeout also expires in a process that is always late.
     if (!followsStandstill && performance.now() - beganAtMs > 2 * lengthMs) return this.#beginStep(true);
     this.#silentMs += this.#signs.isSlow?.() ? lengthMs / STRETCH : lengthMs;
     if (this.#silentMs >= this.#limitMs) return this.#onEnd();

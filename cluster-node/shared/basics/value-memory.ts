@@ -1,10 +1,10 @@
 /**
- * Memory for values of the log. Values come and go in slot order, so they share pieces of memory, and a piece is freed
+ * Memory for values of the log. Values come and go in slot order, so they share chunks of memory, and a chunk is freed
  * with its last value. In memory shared with anything else, a single value would keep data alive that is no longer
  * needed.
  */
 const CHUNK_BYTES = 64 * 1024;
-/** Larger values get memory of their own, so that little of a piece is wasted. */
+/** Larger values get memory of their own, so that little of a chunk is wasted. */
 const MAX_SHARED_BYTES = CHUNK_BYTES / 8;
 
 /** Not a `Buffer`: its `subarray` takes several times as long, and every value is read in parts. */

@@ -58,7 +58,7 @@ export class BoltReader {
     return this.#walk({ bytes: found.value.subarray(BOLT_BUCKET_BYTES), position: found.valueAt + BOLT_BUCKET_BYTES });
   }
 
-  /** Searches the whole bucket, so it is for small ones. */
+  /** Searches the whole bucket, so it is for small buckets. */
   get(bucket: string, key: string): Buffer | null {
     for (const entry of this.entries(bucket)) if (entry.key.toString() === key) return entry.value;
     return null;

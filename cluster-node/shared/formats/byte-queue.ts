@@ -1,7 +1,7 @@
 /** Bytes that arrive in chunks and are read from the front. It copies only what is read across the end of a chunk. */
 export class ByteQueue {
   readonly #chunks: Uint8Array[] = [];
-  /** In the first chunk. */
+  /** The read offset in the first chunk. */
   #at = 0;
   #length = 0;
 
@@ -14,7 +14,7 @@ export class ByteQueue {
     this.#length += chunk.length;
   }
 
-  /** The queue must have that many. */
+  /** The queue must contain at least `length` bytes. */
   peek(length: number): Uint8Array {
     const [first] = this.#chunks;
     if (first !== undefined && this.#at + length <= first.length) return first.subarray(this.#at, this.#at + length);

@@ -23,7 +23,7 @@ export const REVISION_BYTES = 17;
 const COMPACTION_KEYS = ['finishedCompactRev', 'scheduledCompactRev'];
 /** A larger pair does not fit into a record of a node's snapshot. etcd's default limit is 1.5 MiB. */
 const MAX_PAIR_BYTES = 11_000_000;
-/** Leaves room below 2^53 for raising it. */
+/** Leaves room below 2^53 for raising the revision. */
 const MAX_REVISION = 2 ** 52;
 
 export interface StoredLease {
@@ -72,7 +72,7 @@ export function writeRevisionKey(
   if (isDeletion) to[at + REVISION_BYTES] = 't'.charCodeAt(0);
 }
 
-/** In the order in which they were made. Throws an error that names anything that a node cannot import. */
+/** Yields the changes, oldest first. Throws an error that names anything that a node cannot import. */
 export function* readChanges(bolt: BoltReader): Generator<StoredChange, void, void> {
   if (!bolt.has('key')) throw new Error('it has no bucket "key", so it was not written by etcd');
   for (const { key, value, valueAt } of bolt.entries('key')) {
@@ -120,7 +120,7 @@ export function stateBuckets({ compactedUpTo, leases, auth }: DatabaseState): Re
   };
 }
 
-/** Encodes one at a time: there may be so many that the node would stall. Keys ascend as unsigned numbers. */
+/** Encodes leases lazily: there may be so many that the node would stall. Keys ascend as unsigned numbers. */
 function* leaseEntries(leases: readonly StoredLease[]): Generator<BoltEntry, void, void> {
   const byId = leases.toSorted((a, b) => (a.id < b.id ? -1 : 1));
   for (const isNegative of [false, true])

@@ -20,7 +20,7 @@ export function partHeader(length: number): Uint8Array {
 
 export class FileStreamReader {
   readonly #queue = new ByteQueue();
-  /** Bytes that the present part still has. */
+  /** Bytes remaining in the current part. */
   #left = 0;
   /** The lengths of the files of a group that have not begun yet. */
   readonly #group: number[] = [];

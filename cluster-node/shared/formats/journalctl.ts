@@ -38,7 +38,7 @@ const recordSchema = z.looseObject({
 });
 
 export interface JournalRecord extends LogEntry {
-  /** The program that wrote it; null: unknown. */
+  /** The program that wrote the entry; null: unknown. */
   readonly identifier: string | null;
 }
 

@@ -22,7 +22,7 @@ export const PROBE_CURVE = 'X25519';
 const [DATA, HEADERS, RESET, SETTINGS] = [0, 1, 3, 4];
 const [END_STREAM, END_HEADERS] = [1, 4];
 const FRAME_HEADER_BYTES = 9;
-/** A node says far less before its answer. */
+/** A node sends far fewer bytes than this before its response. */
 const MAX_BYTES = 64 * 1024;
 /** A gRPC message: `MemberListRequest {linearizable: true}`. */
 const MESSAGE = Buffer.of(0, 0, 0, 0, 2, 8, 1);
@@ -83,7 +83,7 @@ function frameOf(type: number, flags: number, payload: Buffer): Buffer {
   return Buffer.concat([Buffer.of(0, payload.length >> 8, payload.length, type, flags, 0, 0, 0, stream), payload]);
 }
 
-/** A call that fails ends without a message. null: more must come. */
+/** A call that fails ends without a message. null: more bytes are needed. */
 function resultIn(bytes: Buffer): 'ok' | 'unanswered' | null {
   for (let at = 0; at + FRAME_HEADER_BYTES <= bytes.length; at += FRAME_HEADER_BYTES + bytes.readUIntBE(at, 3)) {
     if (bytes.readUInt32BE(at + 5) !== 1) continue;

@@ -1,5 +1,5 @@
 /**
- * The bytes of a piece of log (contract/services/segments.ts), before encryption. Integers are little-endian.
+ * The bytes of an archived segment (contract/services/segments.ts), before encryption. Integers are little-endian.
  *
  *   "SYNODLP1"
  *   the head, as a record: JSON in UTF-8
@@ -45,7 +45,7 @@ export class PieceError extends Error {
   }
 }
 
-/** The size of this piece if all its entries were empty. */
+/** The size of this segment if all its entries were empty. */
 export function minSegmentBytes({ generationId, firstSlot, lastSlot, revision, untilUnixMs }: ArchivedSegment): number {
   const head = JSON.stringify({ generationId, firstSlot, lastSlot, revision, untilUnixMs, checksum: 0 });
   return MAGIC.length + head.length + RECORD_HEADER_BYTES * (lastSlot - firstSlot + 2);
@@ -54,7 +54,7 @@ export function minSegmentBytes({ generationId, firstSlot, lastSlot, revision, u
 const checkOf = (digest: number, slot: number, headDigest: number) =>
   (digest ^ Math.imul(slot, 0x9e3779b1) ^ headDigest) >>> 0;
 
-/** A piece is `start`, followed by the result of `add` for all its entries in order. */
+/** A segment is `start`, followed by the result of `add` for all its entries in order. */
 export class ArchivedSegmentWriter {
   readonly start: Uint8Array;
   readonly #headDigest: number;
@@ -87,7 +87,7 @@ export class ArchivedSegmentWriter {
   }
 }
 
-/** Takes a piece's bytes, however they are split, and gives out only entries that it has checked. Throws PieceError. */
+/** Reads a segment from chunks of any size, and returns only verified entries. Throws if the segment is damaged. */
 export class ArchivedSegmentReader {
   readonly #expected: ArchivedSegment;
   readonly #queue = new ByteQueue();
@@ -95,13 +95,13 @@ export class ArchivedSegmentReader {
   #headDigest = 0;
   #nextSlot: number;
 
-  /** `expected`: what the piece's name says. */
+  /** `expected`: what the segment's name says. */
   constructor(expected: ArchivedSegment) {
     this.#expected = expected;
     this.#nextSlot = expected.firstSlot;
   }
 
-  /** null: it has not arrived yet. */
+  /** null: the header has not arrived yet. */
   get head(): SegmentHeader | null {
     return this.#head;
   }

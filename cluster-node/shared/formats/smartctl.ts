@@ -117,7 +117,7 @@ const RAID_MODELS = [
   /\bthinksystem m\.2|\bnvme 2-bay\b/i,
 ];
 
-/** Such a volume says that it is well, whatever the state of its drives. */
+/** A RAID volume reports good health, whatever the state of its drives. */
 export function isRaidVolume({ model }: Pick<Drive, 'model'>): boolean {
   return RAID_MODELS.some((pattern) => pattern.test(model ?? ''));
 }

@@ -11,7 +11,7 @@
  *   session    origin u16, boot u64, floor u64; by origin ascending, then as Sessions keeps them
  *   sequences  u64 each, up to 4096 of them, ascending: applied ones of the session before
  *   lease      id i64, seconds u64, the slot that renewed it last u64; in the order in which they were granted
- *   admin      from format 2 on: a piece of the JSON text of users, roles and alarms (kv/admin/admin-change.ts)
+ *   admin      from format 2 on: a chunk of the JSON text of users, roles and alarms (kv/admin/admin-change.ts)
  *   key        its bytes; keys ascend
  *   pair       revision u64, createRevision u64, version u64, lease i64, then the value; the versions of a key, newest first
  *   deletion   revision u64
@@ -24,9 +24,9 @@ import type { Ballot } from '../contract/cluster/ballot.ts';
 import { BARRIER_ORIGIN, generationKeyOf } from '../contract/cluster/barrier.ts';
 
 export const SNAPSHOT_FORMAT = 1;
-/** Written only by a machine that has executed an `admin` operation. */
+/** Written only by a state machine that has executed an `admin` operation. */
 export const ADMIN_SNAPSHOT_FORMAT = 2;
-/** Written only by a machine that has executed a stamped command. It need not have `admin` records. */
+/** Written only by a state machine that has executed a stamped command. It need not have `admin` records. */
 export const STAMPED_SNAPSHOT_FORMAT = 3;
 export const RECORD_HEADER_BYTES = 5;
 export const SNAPSHOT_HEADER_BYTES = 64;

@@ -72,7 +72,7 @@ function u32(bytes: Uint8Array, at: number): number {
   return new DataView(bytes.buffer, bytes.byteOffset).getUint32(at, true);
 }
 
-/** Cuts a stream into the pieces that a reader asks for. Bytes after the reader's end are ignored. */
+/** Cuts a stream into the chunks that a reader asks for. Bytes after the reader's end are ignored. */
 class Chunks {
   readonly #reader: Reader;
   #wanted: IteratorResult<number, void>;

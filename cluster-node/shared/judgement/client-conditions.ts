@@ -25,14 +25,14 @@ import { backlogMsOf, hasBacklog, type RequestWaits } from './stalls.ts';
 
 type Known = Pick<ClusterSituation, 'nodes' | 'settings'>;
 
-/** The resources whose lack makes clients fail like this. */
+/** For each kind of client failure, the resources whose shortage causes it. */
 const SCARCE: Partial<Record<ClientFinding['kind'], readonly ClientResource[]>> = {
   overloaded: ['watches', 'leases', 'bufferedBytes'],
   connectionLimit: ['connections'],
   closed: ['connections'],
 };
 
-/** The other kinds have several possible causes, which one moment cannot distinguish. */
+/** The other kinds have several possible causes, which a single observation cannot distinguish. */
 const ERRORS: Partial<Record<ClientFinding['kind'], RefusalKind>> = {
   unauthenticated: 'unauthenticated',
   denied: 'denied',

@@ -1,6 +1,7 @@
 /**
- * Judges whether clients are served at one moment. It needs no history, because the nodes report what has lasted. So a
- * command that has just started, a running console and the replay of a flight record all come to the same result.
+ * Judges whether clients are served at one point in time. It needs no history, because the nodes report what has
+ * lasted. So a command that has just started, a running console and the replay of a flight record all come to the same
+ * result.
  */
 import { isMajority } from '../contract/cluster/configuration.ts';
 import { isProbeFailure, type ProbeFailure } from '../contract/clients/probes.ts';
@@ -17,13 +18,13 @@ import {
 /** A node that runs and has a leader. What goes wrong at other nodes is a matter of the quorum. */
 export interface ServingNode {
   readonly memberSlot: number;
-  /** null: only its peers know of it. */
+  /** null: the node does not report, and is known only through its peers. */
   readonly report: ServingReport | null;
 }
 
 /** While a client was served within this time, the cluster has not stopped. */
 const JUST_SERVED_MS = 5000;
-/** Beside a client that is refused, another one counts as working for this long after its last call. */
+/** While one client is refused, another client counts as working for this long after its last call. */
 const STILL_WORKING_MS = 60_000;
 /** Calls that were under way, and nodes that apply a change later, succeed for this long after refusals have begun. */
 const OVERLAP_MS = 2000;
@@ -31,7 +32,7 @@ const OVERLAP_MS = 2000;
 const INTERRUPTED_MS = 10_000;
 export const STALLED_MS = 3000;
 
-/** The node is at fault in these, however well other clients do. */
+/** The refusal reasons for which the node is at fault, even if other clients are served. */
 const ownFaults: ReadonlySet<ClientRefusal['reason']> = new Set(['connectionLimit', 'overloaded', 'internal']);
 
 interface Judged {
@@ -54,7 +55,7 @@ export function judgeClientService(
     refusedClients(nodes, servedMsAgo),
   ].toSorted((a, b) => Number(b.isStopped) - Number(a.isStopped));
   const found = all.flatMap((one) => one.findings);
-  // Where the clients have names, nothing more is said of their kind of failure.
+  // If a kind of failure has findings that name clients, omit its general finding.
   const findings = [...Map.groupBy(found, ({ kind }) => kind).values()].flatMap((same) => {
     const named = same.filter(({ client }) => client !== undefined);
     return named.length > 0 ? named : same.slice(0, 1);
@@ -63,7 +64,7 @@ export function judgeClientService(
   return { state: all.some(({ isStopped }) => isStopped) ? 'stopped' : 'impaired', findings };
 }
 
-/** The same for the samples that the voters have recorded at one moment. */
+/** Like `judgeClientService`, for the samples that the voters recorded at the same time. */
 export function recordedClientService(
   nodes: readonly { readonly memberSlot: number; readonly sample: RecordedSample | null }[],
 ): ClientServiceStatus {
@@ -100,7 +101,7 @@ type Path = ClientsView['paths'][number];
 
 const timesOut = ({ state }: Path) => state === 'dropped' || state === 'unanswered';
 
-/** It times out at a port that another host reaches. */
+/** Whether the path times out at a port that another host can reach. */
 function failsAlone(path: Path, paths: readonly Path[]): boolean {
   return (
     timesOut(path) &&
@@ -108,7 +109,7 @@ function failsAlone(path: Path, paths: readonly Path[]): boolean {
   );
 }
 
-/** The nodes whose own line is at fault: they time out at an open port, and so do paths between them and a second host. */
+/** The nodes whose own network is at fault: they time out at an open port, as do their paths with a second host. */
 export function poorlyConnectedNodes(paths: readonly Path[]): number[] {
   const suspects = paths.filter((path) => path.from !== CONSOLE_MEMBER_SLOT && failsAlone(path, paths));
   const isConfirmed = ({ from, to }: Path) =>
@@ -177,14 +178,15 @@ function lockedOut(nodes: readonly ServingNode[]): Judged {
   return { findings: [...findings.values()], isStopped: false };
 }
 
-/** True for a refusal that a client which is set up wrongly brings on itself. `forMs` 0: the client may still read. */
+/** Whether a misconfigured client could have caused this refusal itself. `forMs` 0: the client may still read. */
 export function mayBeUnknownClients({ reason, wasServed, forMs }: ClientRefusal): boolean {
   return !wasServed && forMs > 0 && !ownFaults.has(reason) && reason !== 'timedOut';
 }
 
 function refusedClients(nodes: readonly ServingNode[], servedMsAgo: number): Judged {
   const isOtherServed = ({ forMs }: ClientRefusal) => servedMsAgo <= Math.min(forMs - OVERLAP_MS, STILL_WORKING_MS);
-  // A rare success may be a client's or an administrator's. Beside a client that has stopped working, that is impaired.
+  // A rare success may come from a client or an administrator. If another client has stopped working, service is
+  // impaired.
   const isAmongWorking = (refusal: ClientRefusal) =>
     isOtherServed(refusal) && (!refusal.wasServed || servedMsAgo <= JUST_SERVED_MS);
   const wouldBeServed = ({ reason, forMs, wasServed }: ClientRefusal) =>
@@ -193,7 +195,7 @@ function refusedClients(nodes: readonly ServingNode[], servedMsAgo: number): Jud
     (servedMsAgo > forMs - OVERLAP_MS && servedMsAgo <= forMs + INTERRUPTED_MS);
   const hasInterrupted = (refusal: ClientRefusal) =>
     servedMsAgo > JUST_SERVED_MS && !isOtherServed(refusal) && wouldBeServed(refusal);
-  // Nodes that have served nobody since their start cannot tell who is a stranger.
+  // Nodes that have served nobody since their start cannot tell which clients are new.
   const isOfStranger = (refusal: ClientRefusal) =>
     mayBeUnknownClients(refusal) && !wouldBeServed(refusal) && servedMsAgo < Infinity;
   const refusing = nodes.flatMap((node) => {

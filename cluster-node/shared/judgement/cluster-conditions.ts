@@ -105,7 +105,7 @@ export const outageConditions = {
   },
 } as const satisfies Record<string, HealthCondition>;
 
-/** These explain what is found at the nodes, so they come before it. */
+/** These conditions explain the findings at individual nodes, so they are listed first. */
 export const overridingConditions = {
   certificatesExpired: {
     rule: clusterRule(({ certificatesExpireAtUnixMs: endUnixMs, atUnixMs }) => {

@@ -1,7 +1,7 @@
-/** What only successive moments tell of a cluster: how fast its commits usually are, and when it last had a client. */
+/** Tracks a cluster across samples: its usual commit latency, and when it last served a client. */
 import type { SlowCommits } from './evidence.ts';
 
-/** A cluster at one moment. */
+/** A cluster's commit activity at one point in time. */
 export interface CommitLatencySample {
   readonly atUnixMs: number;
   readonly commitP99Ms: number | null;
@@ -11,7 +11,7 @@ export interface CommitLatencySample {
   readonly servedMsAgo: number | null;
 }
 
-/** Commits are slow at this many times their usual latency, and no sooner than at the floor. */
+/** Commits are slow when they take this many times their usual latency, and at least the floor. */
 interface Thresholds {
   readonly slowFactor: number;
   readonly slowFloorMs: number;
@@ -22,7 +22,7 @@ const DEFAULT_SAMPLES = 600;
 const MIN_SAMPLES = 10;
 /** After commits have been slow for this long, their latency counts towards the usual one. */
 const BECOMES_USUAL_MS = 3_600_000;
-/** A slow spell is over after this long without a slow sample. */
+/** A period of slow commits is over after this long without a slow sample. */
 const SPELL_ENDS_MS = 15_000;
 
 export class ClusterTrend {
@@ -32,7 +32,7 @@ export class ClusterTrend {
   #spell: { sinceUnixMs: number; seenAtUnixMs: number; worstMs: number } | null = null;
   #clientAtUnixMs: number | null = null;
 
-  /** `usualMs`: what was learned earlier. */
+  /** `usualMs`: the usual latency that was learned earlier. */
   constructor(usualMs: number | null) {
     this.#latencies = usualMs === null ? [] : Array.from({ length: MIN_SAMPLES }, () => usualMs);
   }
@@ -48,7 +48,7 @@ export class ClusterTrend {
     return this.#clientAtUnixMs;
   }
 
-  /** Call it once for each moment, in order. null: commits are not slow. */
+  /** Call once for each sample, in order. null: commits are not slow. */
   take(pace: CommitLatencySample, { slowFactor, slowFloorMs }: Thresholds): SlowCommits | null {
     const { atUnixMs, servedMsAgo } = pace;
     if (servedMsAgo !== null) this.#clientAtUnixMs = Math.max(this.#clientAtUnixMs ?? 0, atUnixMs - servedMsAgo);

@@ -25,15 +25,15 @@ export type PresentAndPastText = readonly [present: string, past: string];
 export interface ConditionOccurrence {
   /** Whole sentences. */
   readonly text: PresentAndPastText;
-  /** Missing: it is about the cluster. */
+  /** Missing: the occurrence is about the cluster. */
   readonly node?: NodeEvidence;
-  /** Tells it from other occurrences at the same node, as one drive from another. */
+  /** Distinguishes occurrences at the same node, such as those of different drives. */
   readonly part?: string;
   /** Replaces the row's headline. */
   readonly headline?: string;
-  /** It has lasted at least this long when it is first seen. */
+  /** The occurrence has lasted at least this long when it is first seen. */
   readonly hasLastedMs?: number;
-  /** It is too slight to count for the health. */
+  /** The occurrence is too minor to affect the cluster's health. */
   readonly isSlight?: boolean;
   /** What the evidence shows about its cause. Default: the row's `cause`, at `node`. */
   readonly sign?: Partial<CauseSign<NodeEvidence>> | undefined;
@@ -45,17 +45,17 @@ type Level = 'warn' | 'bad';
 
 export interface HealthCondition {
   readonly rule: (situation: ClusterSituation) => readonly ConditionOccurrence[];
-  /** What it makes of the cluster's health and the exit code. Only outages are `bad`, and only they page. */
+  /** The condition's effect on the cluster's health and the exit code. Only outages are `bad`, and only they page. */
   readonly health: 'bad' | 'unknown' | 'warn' | 'note';
   /** What follows the subject's name while the condition holds, and afterwards. */
   readonly says: PresentAndPastText;
   /** How the headline begins if this is the worst finding. Missing: writes work, and it is named as a cause. */
   readonly headline?: string;
-  /** The failures of clients that it is the main cause of while a quorum works. */
+  /** The client failures of which this condition is the main cause while a quorum works. */
   readonly explains?: readonly ClientFinding['kind'][];
-  /** A status describes its subject elsewhere, as it does the quorum and the clients, and leaves out this text. */
+  /** A status omits this text, because it describes the subject (such as the quorum or the clients) elsewhere. */
   readonly isSummary?: true;
-  /** The cause that it proves. Missing: it is a symptom, unless an occurrence has a `sign`. */
+  /** The cause that the condition proves. Missing: it is a symptom, unless an occurrence has a `sign`. */
   readonly cause?: CauseName;
   readonly symptomOf?: readonly CauseName[];
   /** What to do while no cause is known, so it must not guess one. The first remedy does what the first sentence says. */
@@ -64,11 +64,11 @@ export interface HealthCondition {
   readonly alertAdvice?: string;
   readonly remedies?: readonly RemedyKind[];
   readonly runbook?: Runbook;
-  /** Its released kind and level in incidents and alerts. Missing: it opens none. */
+  /** The condition's released kind and level in incidents and alerts. Missing: it opens no incident. */
   readonly incident?: readonly [IncidentKind, Level];
-  /** It must last this many times the configured wait before it sends an alert. Missing: `ifPlanned` decides. */
+  /** The condition sends an alert after this many times the configured delay. Missing: `ifPlanned` decides. */
   readonly alertAfterUnits?: number;
-  /** Nodes of earlier releases drop an alert whose condition they do not know, so it travels under this name. */
+  /** Nodes of earlier releases drop an alert whose condition they do not know, so the alert is sent under this name. */
   readonly formerly?:
     | 'certificatesExpiring'
     | 'alarm'
@@ -76,18 +76,18 @@ export interface HealthCondition {
     | 'alarmStopsPuts'
     | 'nodeCutOff'
     | 'nodeFrozen';
-  /** Its released kind and level among the diagnoses of a status. Missing: it is an effect of others, or a note. */
+  /** The released kind and level in a status's diagnoses. Missing: the condition is an effect of others, or a note. */
   readonly diagnosis?: readonly [DiagnosisKind, Level];
   /**
-   * What it means during an operation that was planned. `expected`: nothing. `harmlessIfIdle`: nothing, unless the
-   * cluster has clients. Missing: as much as at any other time.
+   * How the condition counts during a planned operation. `expected`: ignored. `harmlessIfIdle`: ignored unless the
+   * cluster has clients. Missing: as at any other time.
    */
   readonly ifPlanned?: 'expected' | 'harmlessIfIdle';
 }
 
 type Maybe = ConditionOccurrence | false | null | undefined;
 
-/** The rule of a condition that a cluster has or has not. */
+/** Builds a rule that is evaluated once for the whole cluster. */
 export function clusterRule(find: (situation: ClusterSituation) => Maybe): HealthCondition['rule'] {
   return (situation) => {
     const found = find(situation);
@@ -95,7 +95,7 @@ export function clusterRule(find: (situation: ClusterSituation) => Maybe): Healt
   };
 }
 
-/** The rule of a condition that each node has or has not. */
+/** Builds a rule that is evaluated for each node. */
 export function nodeRule(find: (node: NodeEvidence, situation: ClusterSituation) => Maybe): HealthCondition['rule'] {
   return (situation) => {
     const all: ConditionOccurrence[] = [];
@@ -111,7 +111,7 @@ export function occurrence(present: string, past: string): ConditionOccurrence {
   return { text: [present, past] };
 }
 
-/** For words that exist only in the present tense. */
+/** Builds an occurrence from a text that has no past-tense form. */
 export function quotedOccurrence(text: string): ConditionOccurrence {
   return occurrence(text, `The report was: “${text}”`);
 }

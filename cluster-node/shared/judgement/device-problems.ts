@@ -1,4 +1,4 @@
-/** Judges what the data lies on, and the network cards. */
+/** Judges the storage devices under the data, and the network cards. */
 import {
   type NetworkCard,
   formatSpeed,
@@ -12,7 +12,7 @@ import {
 import { formatList } from '../contract/common/wording.ts';
 import type { HostProblem } from './host-problems.ts';
 
-/** Plugging in a cable causes a few. */
+/** Plugging in a cable causes a few errors. */
 const MANY_ERRORS = 10;
 const MAX_NAMED_DRIVES = 3;
 const ACCEPT = "If that is intended, accept the host's hardware changes.";
@@ -27,7 +27,7 @@ const repairs: Readonly<Partial<Record<StorageLayer['kind'], (name: string) => s
   multipath: () => `Check the cables and adapters of its paths: \`multipath -ll\`. ${ACCEPT}`,
 };
 
-/** One reason for each troubled layer, unless one above it is as bad. So a mirror speaks for its drives. */
+/** One problem for each unhealthy layer, unless a layer above it is as bad. So a mirror represents its drives. */
 export function storageProblems(layers: readonly StorageLayer[]): HostProblem[] {
   const reasons = new Map<string, HostProblem>();
   const covered = new Set<StorageLayer>();
@@ -57,7 +57,7 @@ function describe(layer: StorageLayer, below: readonly StorageLayer[]): string {
   return [...first, ...errors, ...[...drives].slice(0, MAX_NAMED_DRIVES), ...more].join(' ');
 }
 
-/** Each has the state of the member that lies on it. */
+/** Each returned drive has the state of the array member that is stored on it. */
 export function drivesAtFault(layers: readonly StorageLayer[]): StorageLayer[] {
   const isAtFault = ({ state }: StorageLayer) => state === 'failed' || state === 'missing' || state === 'errors';
   return layers.filter(isAtFault).flatMap((layer) => {
@@ -69,7 +69,7 @@ export function drivesAtFault(layers: readonly StorageLayer[]): StorageLayer[] {
 
 function describeDrive(drive: StorageLayer, noun: string): string {
   const what = drive.state === 'missing' ? 'is missing' : drive.state === 'failed' ? 'has failed' : 'has errors';
-  // Its successor may have its name by now.
+  // A replacement drive may have taken a missing drive's name.
   return `The ${noun} ${drive.state === 'missing' ? 'that was ' : ''}${drive.name}${layerDetails(drive) && ` (${layerDetails(drive)})`} ${what}.`;
 }
 

@@ -142,7 +142,7 @@ export const TOO_HOT_EXCEPTION = 0x0b01;
 const counters: ReadonlySet<string> = new Set(['ata-4', 'ata-9', 'ata-12', 'ata-192', 'ata-193']);
 
 /**
- * The cause when an attribute reaches the manufacturer's threshold. Also looks at the name, because manufacturers use
+ * The cause when an attribute reaches the manufacturer's threshold. Also checks the name, because manufacturers use
  * some numbers for different things.
  */
 export function attributeCauseOf({ key, name }: { readonly key: string; readonly name: string }): DriveProblemCause {

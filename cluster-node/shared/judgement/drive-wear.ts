@@ -9,7 +9,7 @@ const LIFE_LEFT = /life(time)?_(left|remain)|remaining_life/i;
 const LIFE_USED = /life(time)?_used/i;
 /** smartctl gives these names to unknown drives too, and some of those always report 0. */
 const WEAR = /^(media_wearout_indicator|wear_leveling_count)$/i;
-/** Western Digital counts this one up on some drives, and down on others. */
+/** Western Digital counts this attribute up on some drives, and down on others. */
 const AMBIGUOUS = 'ata-230';
 /** A maker's attribute is no standard, so it never makes a drive bad. */
 const MAX_BY_MAKER = 99;

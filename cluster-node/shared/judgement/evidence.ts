@@ -1,5 +1,5 @@
 /**
- * The one input of the judge: what an observer knows of a cluster at one moment. Three adapters make it, from a
+ * The only input of judge.ts: what an observer knows of a cluster at one point in time. Three adapters make it, from a
  * console's samples, from flight records, and from the reports that nodes pass to each other.
  */
 import type { BriefNodeSample, RepeatedCrashes, ResourceShortage } from '../contract/calls/sample.ts';
@@ -22,9 +22,9 @@ export interface NodeReport {
   readonly reachesQuorum: boolean;
   /** The members from which messages arrive. */
   readonly hears: readonly number[];
-  /** Members that it cannot send to, or that have told it of a full disk. */
+  /** Members that the node cannot send to, or that have reported a full disk to it. */
   readonly doubts: readonly number[];
-  /** No alarm and no injected fault keeps it from voting. */
+  /** No alarm and no injected fault keeps the node from voting. */
   readonly votes: boolean;
   readonly alarms: readonly Alarm[];
   /** null: unknown. */
@@ -41,20 +41,20 @@ export interface NodeReport {
 
 /** Why a node does not report, and whether it may work all the same. */
 export const mayWorkWhileAbsent = {
-  /** On request. */
+  /** The node was stopped on request. */
   stopped: false,
-  /** Its process has ended by itself. */
+  /** The node's process has ended by itself. */
   exited: false,
   starting: false,
-  /** Its process runs, and does not answer. */
+  /** The node's process runs, and does not answer. */
   frozen: false,
-  /** Its host reports without it. */
+  /** The host's report does not include the node. */
   missing: false,
-  /** Its host does not answer the observer. */
+  /** The node's host does not answer the observer. */
   unreachable: true,
-  /** Its host answers, but cannot run what reports on nodes. */
+  /** The node's host responds, but cannot run the agent. */
   unreported: true,
-  /** The observer has no way to ask it: its record is missing, or it is too old to send reports. */
+  /** The observer cannot query the node: its flight record is missing, or its release is too old to send reports. */
   unrecorded: true,
   /** The observer is still connecting, or is itself too slow to tell. */
   awaited: true,
@@ -65,31 +65,31 @@ export interface NodeEvidence extends NodeLocation {
   readonly memberSlot: number;
   readonly nodeId: string;
   readonly report: NodeReport | null;
-  /** null: it reports. */
+  /** null: the node reports. */
   readonly absence: AbsenceReason | null;
-  /** A sentence with what else is known of its absence. */
+  /** A sentence with what else is known of the node's absence. */
   readonly absenceText?: string | undefined;
-  /** How its process ended. */
+  /** How the node's process ended. */
   readonly exit?: (ErrorDetails & { readonly isRestarting: boolean }) | undefined;
-  /** A write to its log does not end, by its own word or by the leader's. */
+  /** A write to the node's log does not complete, according to the node or the leader. */
   readonly isDiskHanging: boolean;
-  /** How long the current write to its log has been waiting for the disk. */
+  /** How long the current write to the node's log has been waiting for the disk. */
   readonly syncWaitMs?: number | undefined;
-  /** Its latest syncs, which may be too few to call its disk slow. */
+  /** The duration of the node's latest syncs, which may be too few to call its disk slow. */
   readonly lastSyncMs?: number | undefined;
-  /** Its median sync, while that has been `SLOW_SYNC_MS` or more for some samples. */
+  /** The node's median sync time, while that has been `SLOW_SYNC_MS` or more for some samples. */
   readonly slowSyncMs?: number | undefined;
-  /** Its host has no CPU time to spare. */
+  /** The node's host has no CPU time to spare. */
   readonly isHostBusy?: boolean | undefined;
-  /** The resource that its process is waiting for. */
+  /** The resource that the node's process is waiting for. */
   readonly shortage?: ResourceShortage | undefined;
-  /** The longest recent pause of its event loop. */
+  /** The longest recent pause of the node's event loop. */
   readonly pauseMs?: number | undefined;
-  /** It runs without its supervisor. */
+  /** The node runs without its supervisor. */
   readonly isUnsupervised?: boolean | undefined;
-  /** It reports again after its process stood still. */
+  /** The node is reporting again after its process stalled. */
   readonly hasStoodStill?: boolean;
-  /** An injected fault pauses it, ends it or blocks its disk. */
+  /** An injected fault pauses the node, ends it or blocks its disk. */
   readonly isDisabled?: boolean;
 }
 
@@ -99,7 +99,7 @@ export interface SlowCommits {
 
 /** What Synod itself is doing to the cluster. */
 export interface ManagedChange {
-  /** `blocking`: it was interrupted, and other changes are refused until it is continued or abandoned. */
+  /** `blocking`: the change was interrupted, and other changes are refused until it is continued or abandoned. */
   readonly state: 'running' | 'blocking' | 'interrupted' | 'unapplied' | 'maintenance';
   /** A clause for the headline, such as "a recovery did not finish". */
   readonly clause: string;
@@ -118,10 +118,10 @@ export interface HealthEvidence {
   readonly settings?: CapacitySettings | undefined;
   readonly backupTrouble?: BackupProblem | null;
   readonly consolePaths?: readonly ConsoleProbePath[];
-  /** The console has lately stood still, so its observations are late. */
+  /** The console has recently stalled, so its observations are late. */
   readonly isConsoleSlow?: boolean;
   readonly slowCommits?: SlowCommits | null;
-  /** Titles of the troubles that keep coming back. */
+  /** Titles of the recurring problems. */
   readonly recurring?: readonly string[];
   /** Names of the injected faults that are active. */
   readonly faults?: readonly string[];

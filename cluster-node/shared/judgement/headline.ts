@@ -1,11 +1,11 @@
-/** Says a verdict in one short sentence: what clients get, the main cause, and what Synod itself is doing. */
+/** Summarizes a verdict in one short sentence: what clients get, the main cause, and what Synod itself is doing. */
 import { formatList } from '../contract/common/wording.ts';
 import { causeCatalog } from './causes/catalog.ts';
 import { healthConditions, type HealthFinding, isCausedByChange, type HealthVerdict } from './judge.ts';
 import { pathConditions } from './link-conditions.ts';
 import { isDueToDisks } from './stalls.ts';
 
-/** More nodes are counted. */
+/** Above this number, nodes are counted instead of named. */
 const MAX_NAMES = 2;
 const PLURALS: Readonly<Record<string, string>> = {
   is: 'are',
@@ -79,7 +79,7 @@ export function describeCauseBehind({ condition, diagnosis, node, alarm }: Healt
   return [`Cause: ${causeCatalog[diagnosis.name].brief(formatList(diagnosis.nodes.map(({ name }) => name)))}.`];
 }
 
-/** What a condition says of so many nodes. */
+/** The phrase that describes a condition for the given number of nodes. */
 export function conditionPhrase({ condition }: Pick<HealthFinding, 'condition'>, count: number): string {
   const [present] = healthConditions[condition].says;
   return count === 1 ? present : present.replace(/^\w+/, (verb) => PLURALS[verb] ?? verb);

@@ -1,11 +1,11 @@
-/** A trouble is a finding as incidents and alerts keep it: with a key, a title, and words in both tenses. */
+/** A health problem is a finding as incidents and alerts store it: with a key, a title, and texts in both tenses. */
 import type { AlarmKind } from '../contract/common/alarms.ts';
 import type { IncidentKind } from '../contract/common/conditions.ts';
 import type { ConditionOccurrence } from './condition.ts';
 import { type ConditionName, healthConditions, type HealthVerdict } from './judge.ts';
 
 interface Affected {
-  /** null: it is about a host. */
+  /** null: the problem is about a host. */
   readonly clusterId: string | null;
   readonly hostId: string | null;
 }
@@ -16,24 +16,24 @@ interface Words {
 }
 
 export interface HealthProblem extends Affected, Words {
-  /** Names its kind and its subject. */
+  /** Identifies the problem's kind and subject. */
   readonly key: string;
   readonly kind: IncidentKind;
   readonly level: 'warn' | 'bad';
   readonly condition: ConditionName;
-  /** Its words once it is over. */
+  /** The texts to use once the problem is over. */
   readonly past: Words;
-  /** It has lasted at least this long when it is first seen. */
+  /** The problem has lasted at least this long when it is first seen. */
   readonly hasLastedMs?: number;
 }
 
 export interface ProblemSubject extends Affected {
-  /** Tells it from the other subjects. */
+  /** Unique among the subjects. */
   readonly id: string;
   readonly name: string;
 }
 
-/** Every healthy node raises these alarms, so their trouble belongs to the member that they are about. */
+/** Every healthy node raises these alarms, so the problem belongs to the member that they are about. */
 const ABOUT_PEER: ReadonlySet<AlarmKind> = new Set([
   'peerDisk',
   'peerLog',
@@ -42,7 +42,7 @@ const ABOUT_PEER: ReadonlySet<AlarmKind> = new Set([
   'stateDiffers',
 ]);
 
-/** A subject has one trouble of a kind at a time. Its worst finding names it. */
+/** A subject has at most one problem of each kind, named after its worst finding. */
 export function healthProblemsOf({
   findings,
   situation: { cluster, nodes },

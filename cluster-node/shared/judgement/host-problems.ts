@@ -11,7 +11,7 @@ export interface HostProblem {
   readonly level: 'warn' | 'bad';
   /** Such as "disk /srv/data" or "memory". */
   readonly subject: string;
-  /** The network card that it is about. */
+  /** The affected network card. */
   readonly card?: string | undefined;
   readonly text: string;
   readonly nextStep: string;
@@ -21,7 +21,7 @@ export const BUSIEST_PROGRAMS_ADVICE =
   "Check the host's busiest programs, and limit or move any that do not belong there.";
 export const FREE_SPACE_ADVICE = 'Free some space, or move the data to another disk.';
 
-/** One trouble for each part of the host that is bad. */
+/** One problem for each host component that is judged bad. */
 export function hostHealthProblems(host: ProblemSubject, reasons: readonly HostProblem[]): HealthProblem[] {
   return badHostComponents(reasons).map((part) => healthProblemOf('hostBad', host, part));
 }
@@ -42,7 +42,7 @@ export function diskSpaceProblems(disk: DiskSpace): HostProblem[] {
   return found;
 }
 
-/** One busy second is no reason: the pressure covers ten seconds, and the load average a minute. */
+/** One busy second is not a problem: the pressure covers ten seconds, and the load average a minute. */
 export function cpuProblems(host: Pick<HostSample, 'cpuRatio' | 'cpuCount' | 'load1' | 'pressure'>): HostProblem[] {
   const reason = { level: 'warn', subject: 'CPU', nextStep: BUSIEST_PROGRAMS_ADVICE } as const;
   const waitingPercent = Math.round(host.pressure.cpu?.someAvg10 ?? 0);

@@ -1,6 +1,6 @@
 /**
- * The one judge: it applies the table of conditions to evidence. Headline, exit code, diagnoses, incidents and alerts
- * are all made from its findings.
+ * Applies the table of conditions to evidence. Headline, exit code, diagnoses, incidents and alerts are all made from
+ * its findings.
  */
 import type { CauseName } from './causes/catalog.ts';
 import {
@@ -46,7 +46,7 @@ export interface HealthVerdict {
   readonly situation: ClusterSituation;
   /** In the order of the table. */
   readonly findings: readonly HealthFinding[];
-  /** That of the worst finding. */
+  /** The level of the worst finding. */
   readonly level: 'ok' | 'warn' | 'bad' | 'unknown';
 }
 

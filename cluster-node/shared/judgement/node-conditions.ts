@@ -178,7 +178,7 @@ export const nodeConditions = {
     rule: nodeRule((node, now) => {
       const { quorum, nodes, voters, refusedLinks } = now;
       if (quorum.hasQuorum || node.report?.reachesQuorum !== false || node.report.believedLeader !== 0) return null;
-      // With fewer it only waits for the others.
+      // If too few nodes can vote, this node is only waiting for the others.
       const able = nodes.filter((one) => isVotingNode(one) && voters.includes(one.memberSlot));
       const isRefused = refusedLinks.some((link) => linkInvolves(link, node.memberSlot));
       return (
@@ -362,7 +362,7 @@ function underAlarm(isMeant: (kind: AlarmKind) => boolean): HealthCondition['rul
   };
 }
 
-/** A node that its peers vouch for is not in trouble. One that does not vote takes nothing from the health. */
+/** An absent node is no problem if its peers vouch for it. An absent learner does not affect the health. */
 function whileAbsent(wanted: AbsenceReason, usual: ConditionOccurrence): HealthCondition['rule'] {
   return nodeRule((node, { quorum, voters }) => {
     const { absence, absenceText, memberSlot } = node;
@@ -372,7 +372,7 @@ function whileAbsent(wanted: AbsenceReason, usual: ConditionOccurrence): HealthC
   });
 }
 
-/** It could vote, no refusal keeps it out, and a quorum works without it. */
+/** Whether the node could vote, no refusal keeps it out, and a quorum works without it. */
 function isLeftOut(node: NodeEvidence, { quorum, voters, refusedLinks }: ClusterSituation): boolean {
   const { memberSlot } = node;
   if (refusedLinks.some((link) => linkInvolves(link, memberSlot))) return false;

@@ -79,7 +79,7 @@ function claimedLeaders(nodes: readonly NodeEvidence[]): BelievedLeader[] {
   return leaders.sort((one, other) => other.ballot - one.ballot);
 }
 
-/** Only the leader must reach a quorum, so its word counts. If it does not report, that of its followers does. */
+/** Only the leader must reach a quorum, so its report decides. Without it, its followers' reports decide. */
 function reignOf(leader: BelievedLeader, voting: readonly NodeEvidence[]): Reign {
   const leading = voting.find(({ memberSlot, report }) => memberSlot === leader.memberSlot && report !== null);
   const isHeard = (node: NodeEvidence) =>

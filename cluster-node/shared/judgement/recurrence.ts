@@ -1,6 +1,6 @@
 /**
- * Finds troubles that add up: each spell is too short to be reported, but together they fill a share of a window.
- * Times are in units of the wait before an alert, which is 10 s unless an operator changes it.
+ * Finds recurring problems: each episode (`Spell`) is too short to be reported, but together they fill a share of a
+ * window. Times are in units of the alert delay, which is 10 s unless an operator changes it.
  */
 import { isOutage } from '../contract/common/conditions.ts';
 import { formatDuration, roundDuration } from '../contract/common/wording.ts';
@@ -8,23 +8,23 @@ import { conditionNames, healthConditions } from './judge.ts';
 import type { HealthProblem } from './health-problem.ts';
 
 const WINDOW_UNITS = 60;
-/** The spells must fill this share of the time since the first of them, and this many units. */
+/** The episodes must fill this share of the time since the first of them, and this many units. */
 const SHARE = 0.05;
 const LEAST_UNITS = 1.5;
 const MIN_SPELLS = 4;
-/** It has stopped recurring after twice the longest of its last pauses, or at most this long. */
+/** A problem has stopped recurring after twice its longest recent pause, or at most this long. */
 const MAX_PAUSE_UNITS = 24;
-/** What planned work causes must last this long, so that a restart is not reported. */
+/** A problem caused by planned work must last this long, so that a restart is not reported. */
 const PLANNED_UNITS = 6;
-/** One look stands for no more than this. */
+/** The maximum time that a single observation accounts for. */
 export const MAX_OBSERVATION_MS = 2000;
 
 export interface ProblemRecurrence<T extends HealthProblem> {
-  /** As seen in its last spell, with words that say how often. */
+  /** The problem as seen in its last episode, with a text that says how often it occurred. */
   readonly trouble: T;
   readonly beganMsAgo: number;
   readonly spells: readonly Spell[];
-  /** 0: it is there now. */
+  /** 0: the problem is present now. */
   readonly seenMsAgo: number;
 }
 
@@ -33,7 +33,7 @@ interface Spell {
   toMs: number;
 }
 
-/** How long a trouble must last to be reported by itself. */
+/** How long a problem must last to be reported by itself. */
 export function reportAfterMs({ condition }: Pick<HealthProblem, 'condition'>, unitMs: number): number {
   const { alertAfterUnits, ifPlanned } = healthConditions[condition];
   return unitMs * (alertAfterUnits ?? (ifPlanned === 'expected' ? PLANNED_UNITS : 1));
@@ -43,7 +43,7 @@ export class RecurrenceTracker<T extends HealthProblem> {
   readonly #kept = new Map<string, { readonly trouble: T; readonly spells: readonly Spell[] }>();
   #checkedAtMs = -Infinity;
 
-  /** Call it once for each moment, in order. Returns the troubles that recur, also between their spells. */
+  /** Call once for each observation, in order. Returns the recurring problems, even between their episodes. */
   take(troubles: readonly T[], nowMs: number, unitMs: number): ProblemRecurrence<T>[] {
     const fromMs = Math.max(this.#checkedAtMs, nowMs - MAX_OBSERVATION_MS);
     for (const trouble of troubles.filter(addsUp)) {
@@ -53,7 +53,7 @@ export class RecurrenceTracker<T extends HealthProblem> {
       const earlier = spells.at(-1)?.toMs === this.#checkedAtMs ? this.#kept.get(trouble.key)?.trouble : undefined;
       const spell = (spells.at(-1)?.toMs === this.#checkedAtMs && spells.pop()) || { fromMs, toMs: nowMs };
       spell.toMs = nowMs;
-      // A spell that is reported by itself begins the count again.
+      // An episode that is long enough to be reported by itself restarts the count.
       const isLong = ({ fromMs, toMs }: Spell) => toMs - fromMs > reportAfterMs(trouble, unitMs) + MAX_OBSERVATION_MS;
       this.#kept.set(trouble.key, {
         trouble: earlier && isRecoveryFrom(earlier, trouble) ? earlier : trouble,
@@ -80,12 +80,12 @@ export class RecurrenceTracker<T extends HealthProblem> {
     });
   }
 
-  /** For spells that were reported as one lasting trouble. */
+  /** Forgets episodes that were reported as one continuous problem. */
   forget({ key }: HealthProblem): void {
     this.#kept.delete(key);
   }
 
-  /** Takes back the spells without a quorum since then, in which it was only the observer that was cut off. */
+  /** Discards the episodes without a quorum since `sinceMs`, during which only the observer was cut off. */
   retractOutages(sinceMs: number): void {
     for (const [key, { trouble, spells }] of this.#kept)
       if (trouble.condition === 'noQuorum' || trouble.condition === 'noLeader')
@@ -93,7 +93,7 @@ export class RecurrenceTracker<T extends HealthProblem> {
   }
 }
 
-/** The longest run of the latest spells that adds up, without a pause that ends a recurrence. Empty: none does. */
+/** The longest run of recent episodes that counts as a recurrence and has no long pause. Empty: there is none. */
 function addingUp(spells: readonly Spell[], unitMs: number): readonly Spell[] {
   const endMs = spells.at(-1)?.toMs ?? 0;
   let [totalMs, count] = [0, 0];
@@ -115,7 +115,7 @@ function isRecoveryFrom(earlier: HealthProblem, { condition }: HealthProblem): b
   return isRejoining && conditionNames.indexOf(earlier.condition) < conditionNames.indexOf(condition);
 }
 
-/** A spell can end before a frozen node is recognized as frozen, so short spells do not prove a network fault. */
+/** An episode can end before a node is recognized as frozen, so short episodes do not prove a network fault. */
 function pastOf({ condition, past }: HealthProblem): HealthProblem['past'] {
   if (condition !== 'nodeCutOff') return past;
   return {

@@ -1,4 +1,4 @@
-/** What the evidence of one moment shows about the cause of a finding. undefined: too little to name a cause. */
+/** What a single observation shows about the cause of a finding. undefined: too little to name a cause. */
 import type { Alarm } from '../contract/common/alarms.ts';
 import { LONG_PAUSE_MS, SLOW_SYNC_MS, STALLED_SYNC_MS } from '../contract/common/conditions.ts';
 import { causeOfAlarm, causeOfExit } from './causes/catalog.ts';
@@ -57,6 +57,6 @@ export function signsOfSlowDisks({ nodes }: ClusterSituation): CauseSign<NodeEvi
     .map((node) => ({ name: 'slowDisk', nodes: [node] }));
 }
 
-/** Otherwise the disks have nothing to write, so an idle disk is not known to be healthy. */
+/** Without commits the disks have nothing to write, so an idle disk is not known to be healthy. */
 export const isCommitting = ({ quorum, clients }: ClusterSituation) =>
   quorum.hasQuorum === true && clients.state !== 'stopped';

@@ -48,11 +48,11 @@ export const nodeEventFields = z.object({
   text: z.string(),
   /** Only `alarm` has this. */
   alarm: z.object({ kind: alarmKindSchema, isOver: z.boolean() }).optional(),
-  /** Behind an alarm; in a flight record also behind an exit. */
+  /** The system error that caused an alarm or, in a flight record, an exit. */
   systemError: systemErrorSchema,
   /** Only `faultInjected` and `faultEnded` have this. */
   faultId: z.string().optional(),
-  /** Only `steppedDown` has this: the process had stood still, so it had stopped leading this long before. */
+  /** Only for `steppedDown` after a stall of the process: how much earlier the node had stopped leading. */
   lateMs: z.number().optional(),
 });
 export const nodeEventSchema = nodeEventFields.overwrite(withEventFacts);
@@ -76,7 +76,7 @@ export const adminCalls = {
       replaced: activeLimitSchema.optional(),
     }),
   },
-  /** Goes through all keys, about a million a second. */
+  /** Scans all keys, about a million a second. */
   prefixSizes: { params: z.object({ timeoutMs: z.number().int().min(50).max(60_000) }), result: prefixSizesSchema },
   /** Events after `afterSequence`, oldest first, at most 500. */
   events: {
@@ -92,7 +92,7 @@ export const adminCalls = {
     params: z.object({
       target: z.number().int().min(1),
       timeoutMs: z.number().int().min(50).max(60_000),
-      /** It is a step of something else, such as a restart. So leadership may return to the preferred site afterwards. */
+      /** The transfer is part of an operation such as a restart, so leadership may return to the preferred site. */
       isPassing: z.boolean().optional(),
     }),
     result: z.object({
@@ -119,9 +119,9 @@ export const adminCalls = {
       configuration: configurationSchema,
     }),
   },
-  /** Stops watching the paths to client ports that are broken now. Returns the members that they lead to. */
+  /** Stops monitoring the paths to client ports that are broken now. Returns their target members. */
   unwatchPorts: { params: nothing, result: z.object({ memberSlots: z.array(z.number().int()) }) },
-  /** Sends a test message to one receiver of alerts, or to all. While one is `waiting`, ask again with the same id. */
+  /** Sends a test message to one or all alert receivers. While any is `waiting`, repeat the call with the same id. */
   testAlerts: {
     params: z.object({
       receiver: z.string().nullable(),
@@ -130,7 +130,7 @@ export const adminCalls = {
     }),
     result: z.object({ results: z.array(alertTestSchema) }),
   },
-  /** Compares the drives with their present values from now on. `seen`: those that the console has read, by drive. */
+  /** Makes the drives' current values their baselines. `seen`: the values that the console has read, by drive. */
   acceptDrives: { params: z.object({ seen: z.record(z.string(), driveBaselineSchema) }), result: hostReportSchema },
   /** Takes a scheduled backup now. While it is `running` after `timeoutMs`, ask again with the same id. */
   testBackup: {
@@ -141,7 +141,7 @@ export const adminCalls = {
         state: z.literal('taken'),
         note: backupMetadataSchema,
         isOnOwnDisk: z.boolean().optional(),
-        /** The node on another host that has read it from the destination. */
+        /** The node on another host that has read the backup from the destination. */
         verifiedBy: z.string().optional(),
         warning: z.string().optional(),
       }),
@@ -153,7 +153,7 @@ export const adminCalls = {
       }),
     ]),
   },
-  /** The cluster's turn for maintenance. Both calls can be repeated. */
+  /** Acquires or releases the cluster's maintenance lock. Both calls can be repeated. */
   takeTurn: { params: acquireLockSchema, result: lockResultSchema },
   releaseTurn: { params: releaseLockSchema, result: lockResultSchema },
   injectFault: { params: nodeFaultLeaseSchema, result: activeNodeFaultSchema },
@@ -182,7 +182,7 @@ export const callErrorSchema = z
     nextStep: z.string().optional(),
     /** How the node ended, if it did not start. */
     exitReason: exitReasonSchema.optional(),
-    /** With `starting`. */
+    /** The node's progress, if `kind` is `starting`. */
     work: reportedWorkSchema,
   })
   .overwrite((error) => withExitReason(error, error.message));

@@ -36,7 +36,7 @@ function passedOn<Shape extends z.ZodRawShape, Result>({
   return { params: params.extend({ nodeId }), result, field: null };
 }
 
-/** Likewise, with the call's parameters in a field of their own. */
+/** Like `passedOn`, but the call's parameters are in a separate field. */
 function passedOnAs<Field extends string, Params extends z.ZodType, Result>(
   field: Field,
   { params, result }: AdminCallSchemas<Params, Result>,
@@ -97,7 +97,7 @@ export const agentCalls = {
   recording: { params: recordingRequestSchema.extend({ nodeId }), result: recordingPageSchema },
   /** Which parts of the node's flight record may hold an incident. */
   recordSurvey: { params: recordedPeriodSchema.extend({ nodeId }), result: flightRecordSummarySchema },
-  /** Holds a fault: in the node, or on its host where the node cannot hold it. Answers once the fault is in effect. */
+  /** Injects a fault into the node, or into its host if the node cannot apply it. Responds once it is in effect. */
   injectFault: {
     params: z.object({ nodeId, lease: faultLeaseSchema, aim: packetMatchSchema.optional() }),
     result: activeFaultSchema,
@@ -140,7 +140,7 @@ export const agentMessageSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('sample'),
     sample: agentSampleSchema,
-    /** The agent has stretched a wait since the last sample, so its answers may be late. */
+    /** The agent has extended a timeout since the last sample, so its responses may be late. */
     waitsForSlowWork: z.boolean().optional(),
   }),
   z.object({ kind: z.literal('nodeEvents'), nodeId: z.string(), boot: z.number(), events: z.array(nodeEventSchema) }),

@@ -20,7 +20,7 @@ interface EventFacts {
   readonly faultId?: string | undefined;
 }
 
-/** For an event of a node, live or from its flight record. */
+/** Derives missing typed fields from the text of a node's event, live or recorded. */
 export function withEventFacts<Event extends EventFacts & { kind: string; text: string }>(event: Event): Event {
   const { kind, text, alarm, faultId } = event;
   if (kind === 'alarm' && !alarm)
@@ -38,7 +38,7 @@ export function withExitReason<State extends { exitReason?: ExitReason | undefin
   return code === undefined ? state : { ...state, exitReason: exitReasonOf({ code: Number(code), signal: null }) };
 }
 
-/** For the state of a node's service. */
+/** Derives the supervision status from the `reason` in a node's service state. */
 export function withSupervision<State extends { reason: string | null; isUnsupervised?: boolean | undefined }>(
   state: State,
 ): State {
@@ -46,18 +46,18 @@ export function withSupervision<State extends { reason: string | null; isUnsuper
   return isSaid ? { ...state, isUnsupervised: true } : state;
 }
 
-/** For the leader's answer to a node that passed on a change of the members. */
+/** Parses the leader's reason for refusing a forwarded membership change. */
 export function parseChangeRefusal(reason: string): ChangeRefusal {
   return /is not connected|has not caught up/.test(reason) ? 'learnerNotReady' : 'unknown';
 }
 
-/** For a step of a stored operation. Those of a drill read "3. restart follower". */
+/** Extracts the verb from a step of a stored operation. A drill's steps read "3. restart follower". */
 export function parseStepVerb(step: string): string | undefined {
   if (['Start', 'Restart', 'Start node', 'Restart node'].includes(step)) return 'start';
   return /^\d+\. (\w+)/.exec(step)?.[1];
 }
 
-/** For the outcome of an audit entry that added a host. */
+/** Extracts the address from the outcome of an audit entry that added a host. */
 export function parseAddedAddress(outcome: string): string | undefined {
   return /@([^@]+), port \d+$/.exec(outcome)?.[1];
 }

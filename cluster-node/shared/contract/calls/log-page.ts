@@ -32,7 +32,7 @@ export const logEntrySchema = z.object({
   atUnixMs: z.number().nullable(),
   /** In pino's numbers, 10 (trace) to 60 (fatal); null: the line does not say. */
   level: z.number().int().nullable(),
-  /** As it was written; one that is very long is cut and says so. */
+  /** The original line. A very long line is truncated and marked as such. */
   line: z.string(),
 });
 export type LogEntry = z.infer<typeof logEntrySchema>;

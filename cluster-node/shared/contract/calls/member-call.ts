@@ -1,4 +1,4 @@
-/** How a node asks the leader for a change of the members, and the answer. These are not Paxos messages. */
+/** How a node asks the leader for a membership change, and the answer. These are not Paxos messages. */
 import * as z from 'zod';
 import { changeRefusalSchema, configurationChangeSchema, memberSchema } from '../cluster/configuration.ts';
 import { parseChangeRefusal } from './earlier-releases.ts';
@@ -27,7 +27,7 @@ const memberChangeCallSchema = z.union([
 ]);
 export type MemberChangeCall = z.infer<typeof memberChangeCallSchema>;
 
-/** Slots that renewed leases, each with the milliseconds that those leases have used at least. */
+/** Slots that renewed leases, each with the minimum time that those leases have used, in milliseconds. */
 const slotAgesSchema = z.array(z.tuple([z.number(), z.number().min(0)]));
 export type SlotAges = z.infer<typeof slotAgesSchema>;
 

@@ -14,14 +14,14 @@ import { hostFindingSchema } from '../host/host-report.ts';
 import { revisionStampSchema } from '../clients/stamp.ts';
 import { systemErrorSchema } from '../common/system-error.ts';
 
-/** How the values of several seconds become one. */
+/** How the values of several seconds are aggregated. */
 export type Aggregation = 'last' | 'max' | 'mean' | 'sum';
 
 export const nodeMetricAggregations = {
   /** Member slot; 0: none. */
   believedLeader: 'last',
   leaderBallot: 'last',
-  /** 1: the node is connected with a quorum, both ways. 0: it is not. */
+  /** 1: the node is connected with a quorum, in both directions. 0: it is not. */
   hasQuorum: 'mean',
   decidedUpTo: 'last',
   appliedUpTo: 'last',
@@ -147,7 +147,7 @@ export const nodeMetricAggregations = {
 
 /** What a node measures of each other member. */
 export const peerMetricAggregations = {
-  /** Longest time without a heartbeat from it. The silence may have begun in an earlier interval. */
+  /** Longest time without a heartbeat from the peer. The silence may have begun in an earlier interval. */
   silentMs: 'max',
   heartbeats: 'sum',
   /** Heartbeats that never came although a later one did. */
@@ -156,7 +156,7 @@ export const peerMetricAggregations = {
   /** What the peer says of its own disk. A node with a bad disk may be unable to record that itself. */
   syncMs: 'max',
   isDiskFull: 'max',
-  /** The path to its client port. Read it with `pathStateOf`. */
+  /** The path to the peer's client port. Read it with `pathStateOf`. */
   probe: 'last',
 } as const satisfies Record<string, Aggregation>;
 
@@ -245,7 +245,7 @@ export const nodeRunEndSchema = z.object({
   /** With `failed`: the name of its exit code. Earlier releases do not report this. */
   exitReason: exitReasonSchema.optional(),
   systemError: systemErrorSchema,
-  /** The run ended in another way, and later starts failed. `agoMs`: time since the first of them. */
+  /** Set if starts have failed since the run ended. `agoMs`: time since the first failed start. */
   failedStart: z.object({ exitReason: exitReasonSchema, systemError: systemErrorSchema, agoMs: z.number() }).optional(),
   /** With `hostRestarted`: the node was not stopped first. */
   isUnclean: z.boolean().optional(),
@@ -264,7 +264,7 @@ export const neighbourProcessSchema = z.object({
   resource: z.enum(['cpu', 'disk', 'memory']),
   kind: z.enum(['process', 'unit']),
   name: z.string(),
-  /** A process' unit. */
+  /** The systemd unit of the process. */
   unit: z.string().optional(),
   amount: z.number(),
 });
@@ -279,7 +279,7 @@ export function describeNeighbour({ resource, kind, name, unit, amount }: Neighb
   return `the ${kind} "${name}"${unit ? ` of ${unit}` : ''} ${did[resource]}`;
 }
 
-/** Many keys that one author has deleted. `prefix` is their common folder, or empty. `stamp` is that of the first revision. */
+/** Many keys deleted by one author. `prefix`: their common folder, or empty. `stamp`: the first revision's stamp. */
 const massDeletionSchema = z.object({
   keys: z.number(),
   /** There were too many changes to count, so `keys` is how far the number of all keys fell. */
@@ -317,7 +317,7 @@ export const recordedEventFields = z.object({
   kind: z.string(),
   /** Follows the node's name. It holds no stored key or value. */
   text: z.string(),
-  /** How long it took; for `clockStepped` the step, which is negative when the clock was set back. */
+  /** The event's duration; for `clockStepped` the step, which is negative when the clock was set back. */
   ms: z.number().optional(),
   /** Only `runBegan` has these: how the run before ended, and the figure `oomKills`. */
   lastRun: nodeRunEndSchema.optional(),
@@ -375,7 +375,7 @@ export type RecordingRequest = z.infer<typeof recordingRequestSchema>;
 export const recordingPageSchema = z.object({
   samples: z.array(z.tuple([z.number(), packedSampleSchema])),
   events: z.array(recordedEventSchema),
-  /** Only on request: one for each five seconds in which clients called. */
+  /** Only on request: one entry for each five-second interval in which clients called. */
   traffic: z.array(clientTrafficSchema).optional(),
   /** Where the next page begins; null: this is the last one. */
   nextUnixMs: z.number().nullable(),

@@ -29,7 +29,7 @@ const nullableCount = z.number().min(0).nullable();
 export const latencySchema = z.object({
   p50Ms: z.number().min(0).nullable(),
   p99Ms: z.number().min(0).nullable(),
-  /** How many were measured in the interval. */
+  /** The number of measurements in the interval. */
   count: z.number().int().min(0),
 });
 export type Latency = z.infer<typeof latencySchema>;
@@ -42,7 +42,7 @@ export const peerSampleSchema = z.object({
   /** Milliseconds since anything was received from this peer; null: never. */
   heardMsAgo: z.number().min(0).nullable(),
   decidedUpTo: z.number().int().min(0),
-  /** What the peer last said of its disk. Nodes of earlier releases do not report this. */
+  /** Whether the peer last reported a full disk. Nodes of earlier releases do not report this. */
   isDiskFull: z.boolean().optional(),
 });
 
@@ -50,11 +50,11 @@ export const peerSampleSchema = z.object({
 const loadedCertificatesSchema = z.object({
   /** SHA-256 (hex) of these texts in a row: the authorities, the peer certificate, that of the client API, `TRUST_FILE`. */
   digest: z.string(),
-  /** When the first of them, or the authority that signed it, expires. */
+  /** The earliest expiry among these certificates and the CAs that signed them. */
   expireAtUnixMs: z.number(),
-  /** When the oldest authority that it trusts became valid. Missing for earlier releases. */
+  /** When the oldest CA that the node trusts became valid. Missing for earlier releases. */
   trustsSinceUnixMs: z.number().optional(),
-  /** How many revoked certificates it knows. Missing for earlier releases, which do not read `TRUST_FILE`. */
+  /** How many revoked certificates the node knows. Missing for earlier releases, which do not read `TRUST_FILE`. */
   revoked: z.number().optional(),
 });
 export type LoadedCertificates = z.infer<typeof loadedCertificatesSchema>;
@@ -70,7 +70,7 @@ const nodeClaimsSchema = z.object({
   pid: z.number().int(),
   startedAtUnixMs: z.number(),
   role: z.enum(['leader', 'candidate', 'follower']),
-  /** 0: it believes in no leader. */
+  /** 0: the node knows of no leader. */
   believedLeader: z.number().int().min(0),
   leaderBallot: z.number().int().min(0),
   promised: z.number().int().min(0),
@@ -78,9 +78,9 @@ const nodeClaimsSchema = z.object({
   decidedUpTo: z.number().int().min(0),
   appliedUpTo: z.number().int().min(0),
   quorumConnected: z.boolean(),
-  /** It promises and accepts; false: its disk accepts no writes, as an alarm says. */
+  /** Whether the node promises and accepts. false: its disk accepts no writes, which an alarm reports. */
   votes: z.boolean().default(true),
-  /** In force at this node. */
+  /** The configuration in effect on this node. */
   configuration: z.object({
     configId: z.number().int().min(1),
     voters: z.array(z.number().int()),
@@ -112,15 +112,15 @@ const nodeClaimsSchema = z.object({
   fsyncLatency: latencySchema,
   /** How long the log's current write has taken so far; 0: there is none. Nodes of earlier releases do not report this. */
   writePendingMs: z.number().min(0).optional(),
-  /** What a sync takes, while the node finds its disk slow. */
+  /** The duration of a sync. Present only while the node considers its disk slow. */
   slowSyncMs: z.number().min(0).optional(),
-  /** The latest long pause of the event loop during those syncs. Missing for nodes of earlier releases. */
+  /** The latest long pause of the event loop during slow syncs. Missing for nodes of earlier releases. */
   slowSyncPauseMs: z.number().min(0).optional(),
-  /** What its control group waits for during those syncs. Missing: nothing, or unknown. */
+  /** The resource that the node's control group waits for during slow syncs. Missing: none, or unknown. */
   slowSyncShortage: resourceShortageSchema.optional().catch(undefined),
   /**
-   * Numbers of the log's last record that is synced now, and of the last one that this process found at its start, with the
-   * damaged places before that. Nodes of earlier releases do not report this.
+   * The number of the last synced log record, the number of the last record found at startup, and the damaged places
+   * before that record. Nodes of earlier releases do not report this.
    */
   log: z.object({ syncedUpTo: z.number(), foundUpTo: z.number(), damages: z.number() }).optional(),
   /** Writes that this node has acknowledged to clients since its start. */
@@ -128,7 +128,7 @@ const nodeClaimsSchema = z.object({
   readsTotal: z.number().int().min(0),
   /** Calls at the client port. Nodes of earlier releases do not report this. */
   clients: clientsSampleSchema.optional(),
-  /** From the headers of a call with one answer to its end. Likewise. */
+  /** Time from the headers of a unary call to its end. Missing for nodes of earlier releases. */
   callLatency: latencySchema.optional(),
   /** Probes, and whether clients keep failing. Nodes of earlier releases do not report this. */
   serving: servingReportSchema.optional(),
@@ -146,23 +146,23 @@ const nodeClaimsSchema = z.object({
   growth: storageGrowthSchema.optional(),
   /** Missing for nodes of earlier releases, which load certificates only when they start. */
   certificates: loadedCertificatesSchema.optional(),
-  /** Revision of the duties that it follows; 0: none. Missing for nodes of earlier releases, which have no duties. */
+  /** Revision of the node's duties; 0: none. Missing for nodes of earlier releases, which have no duties. */
   dutiesRevision: z.number().int().min(0).optional(),
-  /** Absent: its release ignores the proxy, and the tokens and formats of receivers. */
+  /** Absent: the node's release ignores the proxy, and the tokens and formats of receivers. */
   knowsProxy: z.boolean().optional(),
-  /** Missing: it has no receivers. */
+  /** Missing: the node has no alert receivers. */
   alerts: alertStatusSchema.optional(),
-  /** Missing: it takes no backups. */
+  /** Missing: the node takes no backups. */
   backups: backupReportSchema.optional(),
-  /** What it finds on its host. Missing for nodes of earlier releases. */
+  /** The node's findings about its host. Missing for nodes of earlier releases. */
   host: hostReportSchema.optional(),
-  /** It knows of a write that earlier releases cannot read. Their nodes do not report this. */
+  /** The node knows of a write that earlier releases cannot read. Missing for nodes of those releases. */
   hasLargeWrites: z.boolean().optional(),
   /** Missing: the node knows of no preferred site. */
   leaderSite: leaderSiteReportSchema.optional(),
   /** The member in maintenance; null: none. Missing for nodes of earlier releases. */
   maintenance: maintenanceLockSchema.nullable().optional(),
-  /** It grants turns for stops. Missing for nodes of earlier releases. */
+  /** The node grants the maintenance lock for planned stops. Missing for nodes of earlier releases. */
   guardsStops: z.boolean().optional(),
   peers: z.array(peerSampleSchema),
   /** Missing for nodes of earlier releases. */
@@ -173,7 +173,7 @@ const nodeClaimsSchema = z.object({
   faults: z.array(z.object({ faultId: z.string(), remainingMs: z.number().min(0) })),
 });
 
-/** A node's own claims about itself and the cluster, at one moment. */
+/** What a node reports about itself and the cluster at one point in time. */
 export const nodeSampleSchema = nodeClaimsSchema.overwrite((sample) => {
   if (sample.activeAlarms.length === sample.alarms.length) return sample;
   const activeAlarms = sample.alarms.map((text) => ({ kind: parseAlarmKind(text), text }));
@@ -204,7 +204,7 @@ export const diskSampleSchema = z.object({
   // Agents of earlier releases do not report the following fields.
   /** The kernel's name of the device, such as "sda1"; null: the kernel has no counters for it. */
   name: z.string().nullable().default(null),
-  /** It accepts no writes: it was mounted read-only, or became so after an error. */
+  /** The file system accepts no writes: it was mounted read-only, or became so after an error. */
   readOnly: z.boolean().nullable().default(null),
   inodesTotal: nullableCount.default(null),
   inodesFree: nullableCount.default(null),
@@ -230,7 +230,7 @@ export const hostSampleSchema = z.object({
   disks: z.array(diskSampleSchema),
   /** Read every ten seconds; null: no new reading since the last one was sent. */
   hardware: hardwareSchema.nullable().default(null),
-  /** Read every ten minutes; likewise. */
+  /** Read every ten minutes; null: no new reading since the last one was sent. */
   drives: drivesSchema.nullable().default(null),
   /** One for each node. Missing: no new reading, or an agent of an earlier release. */
   devices: z.array(devicesSchema).optional(),
@@ -243,20 +243,20 @@ export const serviceStateSchema = z
     nodeId: z.string(),
     state: z.enum(['running', 'stopped', 'restarting', 'failed', 'unknown']),
     pid: z.number().int().nullable(),
-    /** How often the service manager has started it again since the last requested start. */
+    /** How often the service manager has restarted the node since the last requested start. */
     restarts: z.number().int().min(0),
-    /** Why it is not running, or runs but does not answer yet, in words; null when it does or when it was stopped on request. */
+    /** Why the node is not running or not responding yet. null: it responds, or was stopped on request. */
     reason: z.string().nullable(),
-    /** How its last run ended, while it is down for that. */
+    /** How the node's last run ended, if that is why the node is down. */
     exitReason: exitReasonSchema.optional(),
     systemError: systemErrorSchema,
     /** Only in samples, while the process runs and gives no sample of its own. */
     work: reportedWorkSchema,
-    /** What its control group is waiting for. Only in samples, while the node stalls or does not answer. */
+    /** What the node's control group is waiting for. Only in samples, while the node stalls or does not answer. */
     shortage: resourceShortageSchema.optional().catch(undefined),
     /** What would end the node and leave it down. Only in samples. Missing: nothing, or an earlier release reports. */
     endsAt: z.enum(['logout', 'reboot']).optional().catch(undefined),
-    /** It runs, but its supervisor has died, so nothing would start it after a crash. */
+    /** The node runs, but its supervisor has died, so nothing would start it after a crash. */
     isUnsupervised: z.boolean().optional(),
   })
   .overwrite((service) => withSupervision(withExitReason(service, service.reason ?? '')));
@@ -271,15 +271,15 @@ export const agentSampleSchema = z.object({
       service: serviceStateSchema,
       /** null: the node did not answer on its admin socket. */
       node: nodeSampleSchema.nullable(),
-      /** Its admin socket took the call and gave no answer, not even that the node starts. */
+      /** The node's admin socket accepted the call but sent no response, not even `starting`. */
       isMute: z.boolean().optional(),
-      /** The size of its copy of the audit log, which tells a console when to read it. Missing: unknown. */
+      /** The size of the node's copy of the audit log, which tells a console when to read it. Missing: unknown. */
       auditBytes: z.number().optional(),
       /** Faults that the host holds on the node. The node's own are in `node.faults`. */
       hostFaults: nodeSampleSchema.shape.faults.default([]),
     }),
   ),
-  /** The clusters that have a record in this place, with its SHA-256. Missing: unknown. */
+  /** The clusters that have a record in this installation, each with the record's SHA-256. Missing: unknown. */
   records: z.array(z.object({ clusterId: z.string(), digest: z.string(), isLocked: z.boolean() })).optional(),
 });
 export type AgentSample = z.infer<typeof agentSampleSchema>;

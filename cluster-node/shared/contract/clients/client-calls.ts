@@ -26,7 +26,7 @@ export const callOutcomes = {
   /** No user, a wrong password, or an invalid token. */
   unauthenticated: { isFailure: true, text: 'not logged in' },
   denied: { isFailure: true, text: 'permission denied' },
-  /** "Too many requests": too many wait, or the answer does not fit into the memory for clients. */
+  /** "Too many requests": too many are queued, or the response does not fit into the memory reserved for clients. */
   overloaded: { isFailure: true, text: 'overloaded' },
   /** The quota, a full disk, or an alarm. */
   noSpace: { isFailure: true, text: 'no space' },
@@ -43,10 +43,10 @@ export type CallOutcome = keyof typeof callOutcomes;
 
 /** Why a connection ended before its first call. One that is closed without a byte, as by a port check, is not counted. */
 export const handshakeRefusals = {
-  /** Or it is not valid yet. */
+  /** Includes certificates that are not valid yet. */
   expired: { text: 'expired certificate' },
   untrusted: { text: 'certificate from another CA' },
-  /** Its open connections count too, when they are closed. */
+  /** Includes open connections that are closed because of the revocation. */
   revoked: { text: 'revoked certificate' },
   noCertificate: { text: 'no certificate' },
   /** The client broke off the handshake, as clients do that do not accept the node's certificate. */
@@ -83,7 +83,7 @@ export function countFailures(calls: CallCounts): number {
   return outcomeNames.reduce((total, name) => total + (callOutcomes[name].isFailure ? (calls[name] ?? 0) : 0), 0);
 }
 
-/** Connections with the same three are one client. The texts are the client's: print them as text. */
+/** Address, certificate and user together identify a client. The client controls these strings: print them as text. */
 export const clientSchema = z.object({
   /** Without the port. Empty: stands for all clients beyond the limit of the list. */
   address: z.string(),
@@ -135,21 +135,21 @@ export const clientUsageSchema = apiUsageSchema.extend({
 export type ClientUsage = z.infer<typeof clientUsageSchema>;
 
 /**
- * A client is served when a call of it ends as `ok` or `rejected`, except those that work without a quorum or without a
- * user, such as Status and a login; and when its watcher gets events. It fails when an outcome `isFailure`, or when its
- * handshake is refused.
+ * A client is served when one of its calls ends as `ok` or `rejected`, or when its watcher gets events. Calls that need
+ * no quorum or no user, such as Status and logins, do not count. A client fails when an outcome `isFailure`, or when
+ * its handshake is refused.
  */
 const servedSchema = z.object({
   /** null: never. */
   servedMsAgo: count.nullable(),
   failedMsAgo: count.nullable(),
-  /** Time since the first failure after it was last served. null: nothing has failed since then. */
+  /** Time since the first failure after the client was last served. null: nothing has failed since then. */
   failingForMs: count.nullable(),
 });
 
 export const RECENT_CALLS_MS = 5000;
 
-/** The part of a node's sample. */
+/** The client statistics in a node's sample. */
 export const clientsSampleSchema = z.object({
   /** Since the node's start. */
   total: apiUsageSchema.extend({ refusedHandshakes: handshakeCountsSchema }),
@@ -159,7 +159,7 @@ export const clientsSampleSchema = z.object({
   ...servedSchema.shape,
   connections: count,
   watchers: count,
-  /** The first three by calls, by bytes and by errors, with their counts of about the last minute. */
+  /** The top three clients by calls, by bytes and by errors, with their counts of about the last minute. */
   top: z.array(clientUsageSchema.extend(servedSchema.shape)),
 });
 export type ClientsSample = z.infer<typeof clientsSampleSchema>;

@@ -20,11 +20,11 @@ export const activeLimitSchema = z.object({
   client: z.string(),
   rate: z.number(),
   remainingMs: z.number(),
-  /** The version of the order that set it. */
+  /** The version of the request that set the limit. */
   version: z.number().optional(),
-  /** The requests that it has recently delayed. Missing: unknown. */
+  /** The requests that the limit has recently delayed. Missing: unknown. */
   delayed: z.number().optional(),
-  /** The requests that it has recently refused, or delayed until their client gave up. Missing: unknown. */
+  /** The requests that the limit has recently refused, or delayed until their client gave up. Missing: unknown. */
   failed: z.number().optional(),
 });
 export type ActiveLimit = z.infer<typeof activeLimitSchema>;
@@ -34,7 +34,7 @@ export const limitRequestSchema = z.object({
   rate: limitRateSchema,
   /** 0 removes the limit. */
   ttlMs: z.number().min(0).max(MAX_LIMIT_TTL_MS),
-  /** If one client has two orders, the higher version wins. */
+  /** If two limit requests name the same client, the higher version wins. */
   version: z.number().int().min(0),
 });
 export type LimitRequest = z.infer<typeof limitRequestSchema>;
@@ -47,9 +47,9 @@ export type AgedLimitRequests = z.infer<typeof agedLimitRequestsSchema>;
 export const fairSharingReportSchema = z.object({
   /** The `clientKey` of up to two clients that have sent requests since the last report. */
   active: z.array(z.string()),
-  /** Whether any of the node's clients has sent a write since then. */
+  /** Whether any of the node's clients has sent a write since the last report. */
   isWriting: z.boolean().default(true),
-  /** The limits whose clients have sent requests since then. */
+  /** The limits whose clients have sent requests since the last report. */
   inUse: z.array(z.string()),
   orders: agedLimitRequestsSchema,
 });
@@ -66,7 +66,7 @@ export function typableSelector(selector: string): string {
     .toWellFormed()}"`;
 }
 
-/** Follows "is". */
+/** Describes a limit as a phrase that can follow "is". */
 export function formatLimit(rate: number): string {
   return rate === 0 ? 'blocked' : `limited to ${requests(rate)} per second`;
 }

@@ -3,17 +3,17 @@ import * as z from 'zod';
 import { type ProbedPath, probePathStates, probeFailures } from './probes.ts';
 import { lockoutFailures, clientRefusalReasons } from './serving.ts';
 
-/** Stands for the console where a member slot says who made a probe. */
+/** The member slot that identifies the console as the source of a probe. */
 export const CONSOLE_MEMBER_SLOT = 0;
 
 export type ConsoleProbePath = ProbedPath & { readonly isThroughSsh?: boolean };
 
 export const clientFindingSchema = z.object({
-  /** How probes fail, why clients are refused, an alarm or the quota refuses puts, or the leader decides nothing. */
+  /** A probe failure, a reason for refusing clients, puts refused by an alarm or the quota, or a stalled leader. */
   kind: z.enum([...probeFailures, ...clientRefusalReasons, 'putsRefused', 'stalled']),
-  /** The nodes at which it happens. */
+  /** The affected nodes. */
   memberSlots: z.array(z.number().int()),
-  /** Whose probes fail. Empty for the other kinds. */
+  /** The members whose probes fail. Empty for the other kinds. */
   seenBy: z.array(z.number().int()),
   /** The name of a client that was served before, and how it is refused. Missing: it is about clients in general. */
   client: z.string().optional(),
@@ -21,7 +21,7 @@ export const clientFindingSchema = z.object({
 });
 export type ClientFinding = z.infer<typeof clientFindingSchema>;
 
-/** The history holds a state by its position. */
+/** The history stores a state as its index in this list. */
 export const clientStates = ['stopped', 'impaired', 'served'] as const;
 
 export const clientServiceStatusSchema = z.object({
@@ -46,7 +46,7 @@ export const clientsViewSchema = clientServiceStatusSchema.extend({
       from: z.number().int(),
       to: z.number().int(),
       state: z.enum(probePathStates),
-      /** The console has no direct way, so its probe starts on the node's own host. */
+      /** The console has no direct route, so its probe starts on the node's own host. */
       isThroughSsh: z.boolean().optional(),
     }),
   ),

@@ -16,7 +16,7 @@ export const parseLeaseId = (text: string): bigint => BigInt.asIntN(64, BigInt(`
 
 /** Lists of leases and locks cut keys and values off here. */
 export const MAX_SHOWN_BYTES = 2048;
-/** The places of a lock's queue that are listed. */
+/** The maximum number of waiters listed for a lock. */
 export const MAX_SHOWN_WAITERS = 50;
 
 export const MAX_PAGE_BYTES = 1 << 20;
@@ -24,11 +24,11 @@ export const MAX_PAGE_BYTES = 1 << 20;
 const count = z.number().int().min(0);
 /** `serializable`: from what this node has applied, without asking a majority. */
 const reading = z.object({ serializable: z.boolean() });
-/** `revision` null: the newest. `from`: `next` of the answer before, or null. */
+/** `revision` null: the newest. `from`: the previous response's `next`, or null. */
 const scanning = reading.extend({ prefix: z.string(), from: z.string().nullable(), revision: count.nullable() });
 /** `next` null: the end of the prefix was reached. */
 const scanned = z.object({ revision: count, next: z.string().nullable(), looked: count });
-/** `upTo` null: the newest revision. Otherwise `next` of the answer before. */
+/** `upTo` null: the newest revision. Otherwise the previous response's `next`. */
 const walking = reading.extend({ ...changeFilterSchema.shape, upTo: count.nullable() });
 /** `next` null: no older change matches. `hasUnrecorded`: revisions without a stamp were left out, and might match. */
 const walked = z.object({ revision: count, next: count.nullable(), hasUnrecorded: z.boolean() });
@@ -37,7 +37,7 @@ const window = reading.extend({ text: searchText, offset: count, limit: count.ma
 
 export const keyVersionSchema = z.object({
   revision: count,
-  /** The revision at which it can be read. Later than `revision` if that one is compacted. */
+  /** The revision at which this version can be read. Later than `revision` if `revision` is compacted. */
   readAt: count,
   /** 0: a deletion. */
   version: count,
@@ -51,10 +51,10 @@ export type KeyVersion = z.infer<typeof keyVersionSchema>;
 export const leaseSchema = z.object({
   lease: leaseIdSchema,
   grantedSeconds: count,
-  /** null: the node has not looked at it yet. */
+  /** null: the node has not checked this lease yet. */
   secondsLeft: count.nullable(),
   keyCount: count,
-  /** Some of them, sorted. */
+  /** Some of the lease's keys, sorted. */
   keys: z.array(z.string()),
   /** null: the node does not know. */
   grantedBy: revisionAuthorSchema.nullable().default(null),
@@ -66,7 +66,7 @@ export const grantorFilterSchema = z.object({ by: z.string().min(1).max(500) });
 
 const placeSchema = leaseSchema.pick({ lease: true, grantedSeconds: true, secondsLeft: true }).extend({
   key: z.string(),
-  /** Written like a key. */
+  /** Encoded like a key, with one character per byte. */
   value: z.string(),
   createRevision: count,
   /** Who uses the lease, where a node knows it. The engine adds it from `LeaseClients`. */
@@ -78,7 +78,7 @@ export const lockSchema = z.object({
   kind: z.enum(['lock', 'election']),
   holder: placeSchema,
   waiting: count,
-  /** The first of those that wait, in their order. */
+  /** The first waiters, in queue order. */
   queue: z.array(placeSchema),
 });
 export type ListedLock = z.infer<typeof lockSchema>;
@@ -101,7 +101,7 @@ export const inspectionCalls = {
   List: {
     request: scanning.extend({ delimiter: z.string().min(1), limit: count.min(1) }),
     answer: scanned.omit({ looked: true }).extend({
-      /** All keys from `from` on. */
+      /** The number of keys from `from` onwards. */
       keys: count,
       entries: z.array(
         z.union([
@@ -111,10 +111,10 @@ export const inspectionCalls = {
       ),
     }),
   },
-  /** Goes through a bounded number of keys, and returns those that match. */
+  /** Scans a bounded number of keys, and returns those that match. */
   Find: {
     request: scanning.extend({
-      /** In the key, whatever the case of ASCII letters. */
+      /** Text to find in the key, ignoring the case of ASCII letters. */
       text: searchText,
       inValues: z.boolean(),
       /** Only deleted keys whose last value is still in the history. */
@@ -152,7 +152,7 @@ export const inspectionCalls = {
     request: reading.extend({ unixMs: z.number() }),
     answer: z.discriminatedUnion('kind', [
       z.object({ kind: z.literal('known'), revision: count }),
-      /** The history begins later, or its times do. null: it has no time at all. */
+      /** The time precedes the history or its first timestamp. null: the history has no timestamps. */
       z.object({ kind: z.literal('tooEarly'), earliestUnixMs: z.number().nullable() }),
       /** Revisions without stamps were made between these two times. null: up to now. */
       z.object({ kind: z.literal('notRecorded'), sinceUnixMs: z.number(), untilUnixMs: z.number().nullable() }),
@@ -165,13 +165,13 @@ export const inspectionCalls = {
       changes: z.array(listedChangeSchema),
       /** The first change that the history has, or will have. `atUnixMs` null: not recorded. */
       oldest: z.object({ revision: count, atUnixMs: z.number().nullable(), isCompacted: z.boolean() }),
-      /** The first time that the history has. null: it has none. */
+      /** The earliest timestamp in the history. null: there is none. */
       recordedFromUnixMs: z.number().nullable(),
       /** Missing in the answers of nodes before 0.5.0, which ignore patterns. */
       appliesPatterns: z.literal(true).optional(),
     }),
   },
-  /** Like `Changes`, but adds them up by time. `largest`: the revision that deleted the most keys. */
+  /** Like `Changes`, but aggregates the changes by time. `largest`: the revision that deleted the most keys. */
   Activity: {
     request: walking.extend({ bucketMs: count.min(1) }),
     answer: walked.extend({
@@ -188,7 +188,7 @@ export const inspectionCalls = {
       seen: count,
       /** The largest request that the cluster accepts. */
       requestBytes: count,
-      /** Consoles of 0.4.0 refuse the fate `liveLease`, so they get those keys under `lock`. */
+      /** Consoles of 0.4.0 reject the outcome `liveLease`, so they get those keys under `lock`. */
       knowsLiveLease: z.boolean().optional(),
       /** null: a preview. `wroteAt`: the revision that the undo has made last, if it was guarded only by compares. */
       writing: z.object({ pageBytes: count.max(MAX_PAGE_BYTES), wroteAt: count.nullable() }).nullable(),
@@ -197,9 +197,9 @@ export const inspectionCalls = {
     answer: scanned.pick({ next: true }).extend({
       /** `writes` are right for keys that have not changed since this revision. Missing: the node runs 0.4.0. */
       revision: count.optional(),
-      /** The keys before `next`. While writing, a key that was put back since the preview keeps the fate that it had there. */
+      /** Counts the keys before `next`. While writing, a key restored since the preview keeps its previewed outcome. */
       tallies: undoCountsSchema,
-      /** What these keys start with. null: there are none. */
+      /** The common prefix of the counted keys. null: there are none. */
       common: z.string().nullable(),
       /** The size of what is still to be written. */
       bytes: count,
@@ -212,7 +212,7 @@ export const inspectionCalls = {
           lease: leaseIdSchema.nullable(),
         }),
       ),
-      /** The revisions since the preview that have put back `keys` of the tallied keys, and have changed `of` keys in all. */
+      /** Revisions since the preview that restored counted keys. `keys`: how many. `of`: all keys that each changed. */
       undoneAt: z.array(z.object({ revision: count, keys: count, of: count })),
     }),
   },
@@ -223,13 +223,13 @@ export const inspectionCalls = {
     request: reading.extend(grantorFilterSchema.shape),
     answer: z.object({
       grantedUpTo: count,
-      /** The revision at that slot. Older nodes omit it and the generation. */
+      /** The revision at `grantedUpTo`. Older nodes omit it and the generation. */
       attachedUpTo: count.optional(),
       generation: count.optional(),
       /** Every client that matches, by its number of leases, descending. */
       grantors: z.array(z.object({ name: z.string(), leases: count })),
       keyCount: count,
-      /** The first few. */
+      /** The first few keys of these leases. */
       keys: z.array(z.string()),
       /** Keys that hold or wait for a lock or an election. */
       lockKeys: count,
@@ -253,13 +253,16 @@ export const inspectionCalls = {
       leases: z.array(leaseIdSchema).nullable(),
     }),
   },
-  /** In the order in which they were granted. `text` is in the id or in a key. `lease`: only this one. */
+  /** Lists leases in the order of their grants. `text` must occur in the id or a key. `lease` selects one lease. */
   Leases: {
     request: window.extend({ lease: leaseIdSchema.nullable(), keysUpTo: count.max(500) }),
     /** Nodes that lack `RevokeIfUnchanged` omit the generation. */
     answer: z.object({ revision: count, generation: count.optional(), total: count, leases: z.array(leaseSchema) }),
   },
-  /** Sorted by name. `text` is in the name, or with `isWholeName` is the name. `lease`: only those that this lease holds or waits for. */
+  /**
+   * Lists locks by name. `text` must occur in the name, or equal it if `isWholeName`. `lease` selects the locks that
+   * this lease holds or waits for.
+   */
   Locks: {
     request: window.extend({
       lease: leaseIdSchema.nullable(),

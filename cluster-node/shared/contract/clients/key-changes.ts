@@ -5,7 +5,7 @@ import { revisionStampSchema } from './stamp.ts';
 
 const count = z.number().int().min(0);
 
-/** Which changes are meant. One without a stamp matches no time and no author. */
+/** Selects changes. A change without a stamp matches no time and no author. */
 export const changeFilterSchema = keySelectionSchema.extend({
   /** Both ends are inclusive. null: open. */
   fromUnixMs: z.number().nullable(),
@@ -23,7 +23,7 @@ export const listedChangeSchema = z.object({
   stamp: revisionStampSchema.nullable(),
   puts: count,
   deletes: count,
-  /** What all these keys start with. With `isOneKey` it is the whole key. */
+  /** The common prefix of the changed keys. With `isOneKey` it is the whole key. */
   prefix: z.string(),
   isOneKey: z.boolean(),
 });
@@ -35,14 +35,14 @@ export type ActivityBucket = z.infer<typeof activityBucketSchema>;
 
 /** What an undo does to a key. */
 export const writtenUndoOutcomes = ['returns', 'changes', 'goes'] as const;
-/** Why it leaves a key alone although that differs from what it was. */
+/** Why an undo skips a key that differs from its earlier state. */
 export const skippedUndoOutcomes = ['writtenSince', 'lock', 'liveLease', 'deadLease', 'tooLarge'] as const;
 export const undoOutcomes = [...writtenUndoOutcomes, 'same', ...skippedUndoOutcomes] as const;
 export type UndoOutcome = (typeof undoOutcomes)[number];
 
-/** How many keys of this fate are named. */
+/** How many example keys are listed for this outcome. */
 export const maxExamples = (fate: UndoOutcome): number => (fate === 'liveLease' ? 50 : 5);
-/** For each fate, the number of keys and the first of them. Release 0.4.0 has no `liveLease`. */
+/** For each outcome, the number of keys and the first few keys. Release 0.4.0 has no `liveLease`. */
 export const undoCountsSchema = z.record(
   z.enum(undoOutcomes),
   z.object({ count, keys: z.array(z.string()) }).default(() => ({ count: 0, keys: [] })),
@@ -63,7 +63,7 @@ export function undoGroups<Write>(writes: readonly Write[]): Write[][] {
   return Array.from({ length }, (_, at) => writes.slice(at * UNDO_GROUP_SIZE, (at + 1) * UNDO_GROUP_SIZE));
 }
 
-/** The longest text with which both begin. `one` null: there is only the other. */
+/** The longest common prefix of two strings. Returns `other` if `one` is null. */
 export function commonPrefix(one: string | null, other: string): string {
   if (one === null) return other;
   if (other.startsWith(one)) return one;

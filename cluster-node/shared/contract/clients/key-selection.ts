@@ -4,7 +4,7 @@ import * as z from 'zod';
 export const DRILL_PREFIX = 'synod-drill/';
 export const VERIFY_PREFIX = 'synod/verify/';
 export const TRIAL_PREFIX = 'synod-trial/';
-/** What these prefixes start with. */
+/** The common start of the prefixes of all test keys. */
 export const TEST_KEY_START = 'synod';
 export const MAX_PATTERNS = 100;
 export const TOO_MANY_PATTERNS = `use at most ${MAX_PATTERNS} patterns, and combine similar ones with *`;

@@ -16,7 +16,7 @@ export interface ProbeTarget {
   /** Where clients reach the node. */
   readonly address: string;
   readonly clientPort: number;
-  /** `skip`: the node is down or has no leader. `ifOk`: nothing is known of it, so only a success tells something. */
+  /** `skip`: the node is down or has no leader. `ifOk`: its state is unknown, so only a success counts. */
   readonly counts: 'always' | 'ifOk' | 'skip';
 }
 
@@ -25,9 +25,9 @@ export interface ProberParts {
   readonly call: (target: ProbeTarget) => Promise<'ok' | ProbeFailure | null>;
   /** Monotonic. */
   readonly nowMs: () => number;
-  /** What `onWatched` was last given, also before a restart. */
+  /** The paths last passed to `onWatched`, possibly before a restart. */
   readonly watched: readonly string[];
-  /** Names the paths that have worked. */
+  /** Called with the names of the paths that have worked. */
   readonly onWatched: (watched: readonly string[]) => void;
   /** The least time between probes of a path that does not work. Default: 1.5 s. */
   readonly retryMs?: number;
@@ -46,7 +46,7 @@ interface Path {
 
 const untried = { state: 'untried', startedAtMs: -Infinity, failingSinceMs: null, running: null } as const;
 
-/** A node at another address is another path. */
+/** Includes the address, so that a node that moves gets a new path. */
 const nameOf = ({ nodeId, address, clientPort }: Omit<ProbeTarget, 'counts'>) => `${nodeId} ${address}:${clientPort}`;
 
 export class Prober {
@@ -63,7 +63,7 @@ export class Prober {
     return [...this.#paths.values()].map(({ target, state }) => ({ memberSlot: target.memberSlot, state }));
   }
 
-  /** A probe is under way that is a path's first, or a watched path has begun to fail and is not called broken yet. */
+  /** Whether a path's first probe is running, or a monitored path is failing but not yet considered broken. */
   get isInDoubt(): boolean {
     return [...this.#paths].some(([name, { target, state, running, failingSinceMs }]) => {
       if (!this.#watched.has(name) || target.counts !== 'always' || isProbeFailure(state)) return false;
@@ -89,7 +89,7 @@ export class Prober {
     }
   }
 
-  /** For paths that an operator has closed on purpose. Each is watched again once it works. Returns their targets. */
+  /** Stops monitoring broken paths until they work again, for ports closed on purpose. Returns their targets. */
   unwatchBroken(): number[] {
     const broken = [...this.#paths].filter(([, { state }]) => isProbeFailure(state) && state !== 'expired');
     for (const [, path] of broken) Object.assign(path, { state: 'notWatched', failingSinceMs: path.startedAtMs });
@@ -99,7 +99,7 @@ export class Prober {
 
   #isDue({ state, startedAtMs, failingSinceMs }: Path, isDue: boolean): boolean {
     if (state === 'ok' && failingSinceMs === null) return isDue;
-    // A port that opens a little late is watched soon. One that stays closed is rarely disturbed.
+    // Back off, so that a port that opens late is found soon, and a port that stays closed is rarely probed.
     const backOffMs = state === 'notWatched' ? startedAtMs - (failingSinceMs ?? startedAtMs) : 0;
     const { nowMs, retryMs = RETRY_MS } = this.#parts;
     return nowMs() - startedAtMs >= Math.min(NOT_WATCHED_RETRY_MS, Math.max(retryMs, backOffMs));

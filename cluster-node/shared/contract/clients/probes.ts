@@ -14,7 +14,7 @@ export const probeFailures = [
   'closed',
   /** The node's certificate has expired, or is not valid yet. */
   'expired',
-  /** The node's certificate is of another authority or for another address. */
+  /** The node's certificate is from another CA or for another address. */
   'untrusted',
   /** The connection was made, but the read failed or took too long. */
   'unanswered',
@@ -25,8 +25,8 @@ export type ProbeFailure = (typeof probeFailures)[number];
 
 /**
  * `untried`: there is no result, or the node is down or has no leader, so a probe would tell nothing new. `notWatched`:
- * the path has never worked; operators may close it on purpose. A failure: it has worked, and is broken now.
- * Flight records hold a state by its position, so add new ones at the end.
+ * the path has never worked; operators may close it on purpose. A failure: it has worked, and is broken now. Flight
+ * records store a state as its index, so add new ones at the end.
  */
 export const probePathStates = ['untried', 'notWatched', 'ok', ...probeFailures] as const;
 export type ProbePathState = (typeof probePathStates)[number];

@@ -13,11 +13,11 @@ export const clientResourceUseSchema = clientSchema.extend({
   leases: z.number(),
   /** Requests in progress, and responses and events that the client has not read. */
   bufferedBytes: z.number(),
-  /** The resources of which its application holds a large part of the node's capacity. Missing: none. */
+  /** Resources of which the client's application uses a large share of the node's capacity. Missing: none. */
   excessive: z.array(z.enum(clientResources)).optional().catch(undefined),
   /** Connections that were reused or have carried a stream. Missing: unknown. */
   connectionsInUse: z.number().optional(),
-  /** It is a Kubernetes API server. Missing: it is not known to be. */
+  /** The client is a Kubernetes API server. Missing: it is not known to be one. */
   isKubernetes: z.boolean().optional(),
 });
 export type ClientResourceUse = z.infer<typeof clientResourceUseSchema>;
@@ -39,10 +39,10 @@ function combined(rows: readonly ClientResourceUse[], combine: (a: number, b: nu
   );
 }
 
-/** For rows of one node at different times. */
+/** Merges rows of one node at different times, keeping the peaks. */
 export const peakResourceUse = (rows: readonly ClientResourceUse[]) => combined(rows, Math.max);
 
-/** For rows of different nodes. */
+/** Merges rows of different nodes. */
 export const sumResourceUse = (rows: readonly ClientResourceUse[]) => combined(rows, (a, b) => a + b);
 
 /** The `count` largest holders of each resource. Excessive holders come first, then the largest of each resource. */
@@ -56,11 +56,11 @@ export function topResourceUsers(rows: readonly ClientResourceUse[], count: numb
 
 /** An application that holds a large part of a resource. */
 export interface ExcessiveUse {
-  /** With the address, unless the application has several. */
+  /** Includes the address, unless the application has several addresses. */
   readonly client: string;
   readonly resource: ClientResource;
   readonly amount: number;
-  /** Most of its connections are known to be unused. */
+  /** Most of the application's connections are known to be unused. */
   readonly isLeak?: boolean;
 }
 

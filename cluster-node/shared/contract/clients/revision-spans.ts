@@ -12,7 +12,7 @@ export const revisionSpansSchema = z
   .refine((spans) => spans.every(([first, last], at) => first <= last && first > (spans[at - 1]?.[1] ?? 0)));
 export type RevisionSpans = z.infer<typeof revisionSpansSchema>;
 
-/** Sorts them, and joins those that touch. */
+/** Sorts the spans, and merges those that overlap or are adjacent. */
 export function mergeSpans(spans: Readonly<RevisionSpans>): RevisionSpans {
   const joined: RevisionSpans = [];
   for (const [first, last] of spans.toSorted((a, b) => a[0] - b[0])) {
@@ -34,7 +34,7 @@ export function isInSpans(spans: RevisionSpans, wanted: number): boolean {
   return false;
 }
 
-/** null: there are none, or several. */
+/** null: the spans contain no revision, or more than one. */
 export function onlyRevision(spans: RevisionSpans): number | null {
   const [first = null, last] = spans[0] ?? [];
   return spans.length === 1 && first === last ? first : null;
@@ -44,7 +44,7 @@ export function formatRevisionSpans(spans: RevisionSpans): string {
   return spans.map(([first, last]) => (first === last ? first : `${first}-${last}`)).join('+');
 }
 
-/** null: the text is no such list. */
+/** null: the text is not a valid list of spans. */
 export function parseRevisionSpans(text: string): RevisionSpans | null {
   const spans: RevisionSpans = [];
   for (const part of text.split('+')) {

@@ -8,9 +8,9 @@ import { type Client, clientSchema } from './client-calls.ts';
 import { type ActiveLimit, activeLimitSchema } from './client-limits.ts';
 import { clientResourceUseSchema } from './resource-use.ts';
 
-/** Why a client keeps failing. Flight records hold a reason by its position, so add new ones at the end. */
+/** Why a client keeps failing. Flight records store a reason as its index, so add new ones at the end. */
 export const clientRefusalReasons = [
-  /** Its certificate is missing, expired or of another authority, or it does not accept the node's. */
+  /** The client's certificate is missing, expired or from another CA, or the client rejects the node's certificate. */
   'handshake',
   'connectionLimit',
   'unauthenticated',
@@ -24,14 +24,14 @@ export type ClientRefusalReason = (typeof clientRefusalReasons)[number];
 
 const clientRefusalSchema = z.object({
   reason: z.enum(clientRefusalReasons).catch('internal'),
-  /** Time since its first failure. */
+  /** Time since the client's first failure. */
   forMs: z.number().min(0),
   /** The same client was served before, so it is not just set up wrongly. */
   wasServed: z.boolean(),
 });
 export type ClientRefusal = z.infer<typeof clientRefusalSchema>;
 
-/** What can lock one client out while others are served. Flight records hold it by its position. */
+/** What can lock one client out while others are served. Flight records store the index in this list. */
 export const lockoutFailures = [
   'untrusted',
   'expired',
@@ -44,7 +44,7 @@ export const lockoutFailures = [
   'revoked',
 ] as const;
 
-/** `client` is its name, which it has chosen itself: print it as text. */
+/** The client chooses the name in `client` itself: print it as text. */
 const clientLockoutSchema = z.object({ client: z.string(), failure: z.enum(lockoutFailures).catch('untrusted') });
 export type ClientLockout = z.infer<typeof clientLockoutSchema>;
 
@@ -58,9 +58,9 @@ const expiringCertificateSchema = z.object({
   address: z.string(),
   serial: z.string(),
   expiresAtUnixMs: z.number().min(0).max(8.64e15),
-  /** The date is that of a CA in its chain, which expires first. */
+  /** The expiry date belongs to a CA in the certificate's chain, which expires first. */
   isOfCa: z.boolean(),
-  /** It should have been renewed by now. A short-lived certificate is close to its expiry long before that. */
+  /** The certificate should have been renewed by now. Nearing expiry is not enough for a short-lived certificate. */
   isDue: z.boolean(),
 });
 export type ExpiringCertificate = z.infer<typeof expiringCertificateSchema>;
@@ -81,7 +81,7 @@ export function mostUrgentCertificates(certificates: readonly ExpiringCertificat
 export const servingReportSchema = z.object({
   /** The paths from this node to its peers. A node without peers calls its own port. */
   probes: z.array(probedPathSchema),
-  /** Time since a client was last served. Probes and consoles are no clients. null: never. */
+  /** Time since a client was last served. Probes and consoles do not count. null: never. */
   servedMsAgo: z.number().min(0).nullable(),
   /** One of the clients that have been failing for some seconds, or all together. null: there is none. */
   refusal: clientRefusalSchema.nullable(),

@@ -29,7 +29,7 @@ export type RevisionStamp = z.infer<typeof revisionStampSchema>;
 /** Who has called a node. */
 type Sender = z.infer<typeof clientSchema> & { operator?: string | undefined; why?: string | undefined };
 
-/** An author as commands and snapshots hold it, in ASCII. The machine does not read it. */
+/** An author as commands and snapshots hold it, in ASCII. The state machine does not read it. */
 export type AuthorText = string;
 /** The node itself, which changes keys only when their lease expires. */
 export const NODE_AUTHOR: AuthorText = '[]';

@@ -1,4 +1,7 @@
-/** Who called a node in a period, and for which keys: bounded lists, and how those of several periods or nodes become one. */
+/**
+ * Who called a node in a period, and for which keys: bounded lists, and how to merge the lists of several periods or
+ * nodes.
+ */
 import * as z from 'zod';
 import {
   applicationOf,
@@ -22,14 +25,14 @@ import { clientResourceUseSchema, peakResourceUse, sumResourceUse, topResourceUs
  */
 const prefixSchema = z.string().nullable();
 
-/** Rows of each ranking that a node lists, and that it records. */
+/** How many rows of each ranking a node lists, and how many it records. */
 export const LISTED_TRAFFIC_ROWS = 20;
 export const RECORDED_TRAFFIC_ROWS = 3;
 /** The address of a row that sums the unlisted clients of an application. */
 export const OTHER_ADDRESSES = '*';
 
 const requestSchema = z.object({
-  /** From its end to the end of the period. */
+  /** Time from the end of the request to the end of the period. */
   agoMs: z.number(),
   method: z.string(),
   prefix: prefixSchema,
@@ -42,11 +45,11 @@ const requestSchema = z.object({
 export type NotableRequest = z.infer<typeof requestSchema>;
 
 export const trafficListsSchema = z.object({
-  /** These three hold the first by calls, by bytes and by errors, in the order of their calls. */
+  /** These three lists hold the top rows by calls, bytes and errors, sorted by calls. */
   clients: z.array(clientUsageSchema),
   methods: z.array(apiUsageSchema.extend({ method: z.string() })),
   prefixes: z.array(apiUsageSchema.extend({ prefix: prefixSchema })),
-  /** Calls with one answer. Of those with the same client, method and prefix, only the worst. */
+  /** Unary calls. Only the worst call is kept for each client, method and prefix. */
   slowest: z.array(requestSchema),
   largest: z.array(requestSchema),
   /** The largest holders of each resource; for a period, their peaks. Missing for nodes of earlier releases. */
@@ -84,11 +87,11 @@ export const clientTrafficSchema = trafficListsSchema.extend({
   unlisted: z.array(clientUsageSchema).optional(),
   /** Missing if there were none, and for nodes of earlier releases. */
   compactions: z.array(clientCompactionsSchema).optional(),
-  /** Watches and reads that failed because their revision was compacted. Missing in the same cases. */
+  /** Watches and reads that failed on a compacted revision. Missing if there were none, and for earlier releases. */
   compactedCalls: z.number().optional(),
-  /** Missing in the same cases. */
+  /** Missing if there were none, and for nodes of earlier releases. */
   conflicts: z.array(clientConflictSchema).optional(),
-  /** Missing in the same cases. */
+  /** Missing if there were none, and for nodes of earlier releases. */
   events: z.array(clientEventSchema).optional(),
 });
 export type ClientTraffic = z.infer<typeof clientTrafficSchema>;

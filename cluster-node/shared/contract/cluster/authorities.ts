@@ -1,7 +1,7 @@
-/** The authorities with which a node verifies a receiver or a store. In the duties, such a field is named `ca`. */
+/** The CAs with which a node verifies an alert receiver or a backup destination. The duties name such fields `ca`. */
 import * as z from 'zod';
 
-/** As PEM, which takes more room than the largest file of certificates in DER. */
+/** PEM text. The limit allows for PEM being larger than the largest DER certificate file. */
 export const authoritiesSchema = z.string().max(400_000);
 
 /** Earlier releases ignore the whole file of duties if a `ca` is longer. */
@@ -18,7 +18,7 @@ export function splitAuthorities(_key: string, value: unknown): unknown {
   return { ...data, ca: data.ca.slice(0, cut), moreCa: data.ca.slice(cut) };
 }
 
-/** For `JSON.parse`. */
+/** For `JSON.parse`: reverses `splitAuthorities`. */
 export function joinAuthorities(_key: string, value: unknown): unknown {
   const { data } = holderSchema.safeParse(value);
   return data?.moreCa ? { ...data, ca: data.ca + data.moreCa } : value;

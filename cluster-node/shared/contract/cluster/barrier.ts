@@ -25,7 +25,7 @@ const BALLOT_AT = 16;
 const BARRIER_BYTES = 22;
 const MAX_NUMBER = 256 ** NUMBER_BYTES - 1;
 
-/** Ballots start again in each generation, so the barriers in its seed must be told apart from its own. */
+/** Ballots start again in each generation, so the barriers in its seed must be distinguished from its own. */
 export function generationKeyOf(generationId: string): number {
   return crc32Of(Uint8Array.from(generationId, (character) => character.charCodeAt(0)));
 }
@@ -34,7 +34,7 @@ export function encodeBarrier({ generationKey, ballot }: Barrier): Uint8Array {
   const value = new Uint8Array(BARRIER_BYTES);
   value.set(PREFIX);
   putNumber(value, GENERATION_AT, generationKey);
-  // A lower ballot only discards less.
+  // Capping is safe: a lower ballot only discards fewer values.
   putNumber(value, BALLOT_AT, Math.min(ballot, MAX_NUMBER));
   return value;
 }

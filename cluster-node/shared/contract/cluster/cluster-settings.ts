@@ -6,7 +6,7 @@ import * as z from 'zod';
 
 const HOUR_MS = 3_600_000;
 
-/** As in etcd. Nodes of earlier releases execute no more than these two. */
+/** etcd's defaults. Nodes of earlier releases execute no request that exceeds either of them. */
 export const DEFAULT_TXN_OPS = 128;
 export const DEFAULT_REQUEST_BYTES = 1.5 * 2 ** 20;
 /** An entry must fit into one frame between nodes and one segment of the log, which have 16 MiB. */
@@ -75,7 +75,7 @@ export const clusterSettingsSchema = z.object({
     .min(60_000)
     .max(7 * 24 * HOUR_MS)
     .optional(),
-  /** Commands get a time and an author, and the log follows the backups to their store. Absent: off. */
+  /** Commands get a time and an author, and the log is archived to the backup destination. Absent: off. */
   recordChanges: z.literal(true).optional(),
   /** The leader should be on a host whose label `site` has this value. Absent: anywhere. */
   leaderSite: labelValueSchema.optional(),
@@ -116,7 +116,10 @@ export const capacitySettingsSchema = clusterSettingsSchema.pick({
 });
 export type CapacitySettings = z.infer<typeof capacitySettingsSchema>;
 
-/** A value with room to grow. The size of a refused request is unknown, so those limits rise further. null: it cannot rise. */
+/**
+ * A value with room to grow. The size of a refused request is unknown, so those limits rise further. null: the setting
+ * is at its maximum.
+ */
 export function suggestedCapacity(setting: keyof CapacitySettings, settings: CapacitySettings): number | null {
   const { quotaBytes = Infinity, maxConnections = DEFAULT_MAX_CONNECTIONS, maxTxnOps = DEFAULT_TXN_OPS } = settings;
   const wanted = {

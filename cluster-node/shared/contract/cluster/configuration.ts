@@ -39,7 +39,7 @@ export type Configuration = z.infer<typeof configurationSchema>;
 export const configurationChangeSchema = z.discriminatedUnion('kind', [
   /** The leader assigns the member slot: the configuration's `nextMemberSlot`. */
   z.object({ kind: z.literal('addLearner'), member: memberAddressSchema.omit({ memberSlot: true }) }),
-  /** Only when it has caught up. */
+  /** Allowed only when the learner has caught up. */
   z.object({ kind: z.literal('promote'), memberSlot: z.number().int().min(1) }),
   /** A voter or a learner; never the leader itself. */
   z.object({ kind: z.literal('remove'), memberSlot: z.number().int().min(1) }),
@@ -112,7 +112,7 @@ export function quorumSizesOf(configuration: Configuration): NonNullable<QuorumS
 }
 
 /**
- * Why a change was not made. `busy` and `learnerNotReady` pass by themselves; `invalid`: it does not fit the members;
+ * Why a change was not made. `busy` and `learnerNotReady` are temporary; `invalid`: it does not fit the members;
  * `unsafe`: the quorums would not intersect or not be reached; `unknown`: a refusal of another release.
  */
 export const changeRefusalSchema = z

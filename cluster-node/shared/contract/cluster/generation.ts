@@ -12,7 +12,7 @@ import { MAX_MEMBER_SLOT } from './ballot.ts';
 export const generationSchema = z.object({
   /** A cluster's first generation is never written down. */
   number: z.number().int().min(2).max(1_000_000),
-  /** On the clock of the console. It tells apart generations that two consoles gave the same number. */
+  /** On the console's clock. Distinguishes generations to which two consoles gave the same number. */
   startedAtUnixMs: z.number().int().min(0),
   /** Higher than every member slot of earlier generations, which are not used again. */
   nextMemberSlot: z
@@ -21,18 +21,18 @@ export const generationSchema = z.object({
     .min(2)
     .max(MAX_MEMBER_SLOT + 1),
   /**
-   * The slot to which writes were last taken back. A lease from then is never renewed, because its holder may rely on
-   * keys that are gone, such as a lock's. Absent: every lease can be renewed.
+   * The slot to which writes were last rolled back. A lease from before the rollback is never renewed, because its
+   * holder may rely on keys that are gone, such as a lock's. Absent: every lease can be renewed.
    */
   takenBackTo: z.number().int().min(0).optional(),
-  /** After a recovery: so many nodes of the previous generation can serve without this one. */
+  /** After a recovery: how many nodes of the previous generation suffice to serve on their own. */
   formerQuorum: z.number().int().min(1).optional(),
 });
 export type Generation = z.infer<typeof generationSchema>;
 
 interface OfGeneration {
   readonly clusterId: string;
-  /** Absent: the first. */
+  /** Absent: the first generation. */
   readonly generation?: Generation | undefined;
 }
 

@@ -5,15 +5,15 @@ import * as z from 'zod';
 export const siteAnnouncementSchema = z.object({
   site: z.string(),
   isInSite: z.boolean(),
-  /** It could lead: it keeps up, has memory to spare and is not stopping. */
+  /** The sender could lead: it keeps up, has memory to spare and is not stopping. */
   isFit: z.boolean(),
-  /** An operator has moved leadership to the node that it follows. */
+  /** An operator has moved leadership to the node that the sender follows. */
   isLeaderChosen: z.boolean(),
   /** A console's operation or an injected fault is under way. */
   isHeld: z.boolean(),
-  /** How long its links and its leader must stay as they are. 0: they have. */
+  /** How much longer the sender's links and leader must remain stable. 0: they have been stable long enough. */
   needsCalmMs: z.number().min(0),
-  /** The voters that it hears, and itself. */
+  /** The voters that the sender hears, including itself. */
   hears: z.array(z.number().int()),
   health: z.object({ syncMs: z.number(), loopLagMs: z.number(), isDiskFull: z.boolean() }),
 });

@@ -19,7 +19,7 @@ export const linkProblemSchema = z.enum([
   'corrupted',
 ]);
 export type LinkProblem = z.infer<typeof linkProblemSchema>;
-/** A flaw that lasts is recorded this often. */
+/** A persistent link problem is recorded at this interval. */
 export const LINK_PROBLEM_REPEAT_MS = 10_000;
 
 export const isRefusal = (flaw: LinkProblem) => flaw !== 'largePackets' && flaw !== 'corrupted';
@@ -50,7 +50,7 @@ export const pathProblemsSchema = z.array(pathProblemSchema).optional().catch(un
 const MAX_PATH_FLAWS = 16;
 const MAX_PATH_FLAW_AGE_MS = 60_000;
 
-/** A node's newest path flaws. */
+/** A node's most recent path problems. */
 export class RecentPathProblems {
   #flaws: readonly (Omit<PathProblem, 'agoMs'> & { readonly atMs: number })[] = [];
 

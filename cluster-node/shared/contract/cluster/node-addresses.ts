@@ -1,13 +1,13 @@
 /** Where others reach a node, and where it listens. On a plain host, all of these are one address. */
 
 export interface NodeAddresses {
-  /** Where peers reach it. */
+  /** Where peers reach the node. */
   readonly address: string;
-  /** Where clients reach it. Absent: at `address`. */
+  /** Where clients reach the node. Absent: at `address`. */
   readonly clientAddress?: string | undefined;
   /** Absent: `address`. */
   readonly listenPeer?: string | undefined;
-  /** Absent: `clientAddress`. Without that, the same as for peers. */
+  /** Defaults to `clientAddress`, or else to the address on which the node listens for peers. */
   readonly listenClient?: string | undefined;
 }
 

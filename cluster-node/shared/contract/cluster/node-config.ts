@@ -22,11 +22,11 @@ export const memberAddressSchema = z.object({
   nodeId: z.string().regex(/^n-[a-z0-9]{8}$/),
   /** For people, unique in the cluster: "node-1". */
   name: z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/),
-  /** Where peers reach it. */
+  /** Where peers reach the node. */
   address: hostAddressSchema,
   peerPort: port,
   clientPort: port,
-  /** Where clients reach it. Absent: at `address`. */
+  /** Where clients reach the node. Absent: at `address`. */
   clientAddress: hostAddressSchema.optional(),
 });
 export type MemberAddress = z.infer<typeof memberAddressSchema>;
@@ -59,7 +59,7 @@ export const nodeConfigSchema = z
     ...listenAddressesSchema.shape,
     /** The log and everything that must survive. */
     dataDir: filePath,
-    /** Written by the node at its first start, outside of `dataDir`: an empty data folder is lost data from then on. */
+    /** Written outside `dataDir` at the node's first start. After that, an empty data folder means lost data. */
     birthFile: filePath.default(nodeLayout.birth),
     /** The unix socket of the admin API; at most 100 bytes when resolved. */
     adminSocket: filePath,

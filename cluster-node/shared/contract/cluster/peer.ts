@@ -55,7 +55,7 @@ export interface PrepareMessage {
 /** Something was accepted in this slot, but the disk lost the value. */
 export interface FaultySlot {
   readonly slot: Slot;
-  /** It was accepted under this ballot at most; null: nothing is known. */
+  /** The highest ballot under which the value can have been accepted; null: unknown. */
   readonly ballot: Ballot | null;
 }
 
@@ -150,7 +150,7 @@ export interface HeartbeatReply {
   readonly sequence: number;
   readonly promised: Ballot;
   readonly decidedUpTo: Slot;
-  /** It answers a heartbeat of the leader of the ballot `promised`. */
+  /** Whether this reply answers a heartbeat of the leader of the ballot `promised`. */
   readonly confirms: boolean;
 }
 
@@ -170,7 +170,9 @@ export interface CatchUpEntries {
   readonly snapshotSlot: Slot;
 }
 
-/** A client request on its way to the believed leader; `hops` (from 0) is bounded so that it cannot travel in a circle. */
+/**
+ * A client request forwarded to the believed leader; `hops` (from 0) is bounded so that it cannot travel in a circle.
+ */
 export interface ForwardMessage {
   readonly kind: 'forward';
   readonly request: RequestId;

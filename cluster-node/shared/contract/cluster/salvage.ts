@@ -15,7 +15,7 @@ const range = { from: slot, upTo: slot };
 export const slotRangeSchema = z.object(range);
 export type SlotRange = z.infer<typeof slotRangeSchema>;
 
-/** Tells a node's disks apart, and a disk from its older copies. `syncedUpTo`: the number of its log's last record. */
+/** Distinguishes a node's disks, and a disk from its older copies. `syncedUpTo`: the number of the last log record. */
 const diskMarkSchema = z.object({ incarnation: z.string(), syncedUpTo: z.number().int() });
 
 export const diskSurveySchema = z.object({
@@ -35,7 +35,7 @@ export const diskSurveySchema = z.object({
   damaged: z.array(z.object({ ...range, ballot: z.number().int().nullable() })),
   /** The log has everything that the node ever accepted above its snapshot. */
   isWhole: z.boolean(),
-  /** Missing: its superblock or log is lost. */
+  /** Missing: the node's superblock or log is lost. */
   mark: diskMarkSchema.optional(),
   /** What the node had noted of the other members' disks, by member slot. */
   peerMarks: z.record(z.string(), diskMarkSchema).optional(),
@@ -51,7 +51,7 @@ export const diskSurveySchema = z.object({
   shown: z.array(z.object({ slot, ballot: z.number().int(), value: displayValueSchema })),
   /** Newest first. Every write that was acknowledged before such a time is in a slot up to its `decidedUpTo`. */
   caughtUp: z.array(z.object({ atUnixMs: z.number(), decidedUpTo: slot })),
-  /** The clock of those times, when the survey ended. */
+  /** The time at which the survey ended, on the same clock as `caughtUp`. */
   nowUnixMs: z.number(),
   /** What is wrong with the folder, in words. */
   troubles: z.array(z.string()),
@@ -71,7 +71,7 @@ export type SalvagedSnapshot = z.infer<typeof salvagedSnapshotSchema>;
 
 export interface SalvageSource {
   readonly dataDir: string;
-  /** Holds the node's notes of birth, which name the log's salt if the superblock is lost. */
+  /** Holds the node's first-start files, which name the log's salt if the superblock is lost. */
   readonly stateDir: string | null;
 }
 

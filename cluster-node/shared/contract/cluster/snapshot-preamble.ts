@@ -12,7 +12,7 @@ export const LOCAL_SNAPSHOT_METHOD = '/synod.Maintenance/KnownSnapshot';
 
 export const SNAPSHOT_MAGIC = 'SYNODSNP';
 export const SNAPSHOT_FILE_FORMAT = 1;
-/** Up to the slot. */
+/** The length of the fields before the slot. */
 export const SNAPSHOT_PREAMBLE_BYTES = 20;
 const SLOT_BYTES = 8;
 
@@ -26,7 +26,7 @@ export function snapshotSlotIn(bytes: Uint8Array): Slot | null {
   return isOne && Number.isSafeInteger(slot) ? slot : null;
 }
 
-/** Header of a piece of the machine's stream; header of a record; the file's trailer. */
+/** The sizes of a chunk header in the state machine's stream, of a record header, and of the file's trailer. */
 const CHUNK_HEADER_BYTES = 8;
 const RECORD_HEADER_BYTES = 5;
 const TRAILER_BYTES = 48;

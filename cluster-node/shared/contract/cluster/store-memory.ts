@@ -2,7 +2,7 @@
 const OWN_BYTES = 256 * 2 ** 20;
 /** Share of the remaining heap or memory that the store may fill. */
 export const STORE_MEMORY_RATIO = 0.7;
-/** The store may always have this share of the machine: refusing puts to a smaller one would not help the host. */
+/** The database may always use this share of memory: refusing puts below that size would not help the host. */
 const LEAST_RATIO = 1 / 16;
 
 /** The largest store for which a host has memory. `takenBytes`: what other processes use. */

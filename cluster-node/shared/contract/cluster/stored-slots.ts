@@ -26,7 +26,10 @@ export const storedSlotSchema = z.discriminatedUnion('state', [
   z.object({
     slot,
     state: z.literal('value'),
-    /** The ballot under which it was accepted here. A later ballot may have found it decided and left it unchanged. */
+    /**
+     * The ballot under which the value was accepted here. A later ballot may have found it decided and left it
+     * unchanged.
+     */
     ballot,
     /** CRC-32 of the value, computed by its first proposer. */
     digest: z.number().int().min(0),
@@ -38,7 +41,7 @@ export const storedSlotSchema = z.discriminatedUnion('state', [
 ]);
 export type StoredSlot = z.infer<typeof storedSlotSchema>;
 
-/** An acceptor's progress at one moment. A slot of 0 is "none yet". */
+/** An acceptor's progress at one point in time. A slot of 0 is "none yet". */
 export const acceptorFrontiersSchema = z.object({
   promised: ballot,
   acceptedUpTo: slotOrNone,
@@ -48,7 +51,7 @@ export const acceptorFrontiersSchema = z.object({
   firstSlot: slot,
   /** The lowest slot without an intact value on disk, though a higher one has one; null: there is none. */
   firstHole: slot.nullable(),
-  /** In force here, certainly for every slot from `fromSlot` on; which one governed earlier slots this node does not know. */
+  /** The node's configuration, which governs every slot from `fromSlot` on. Earlier ones are unknown to the node. */
   configuration: z.object({
     configId: z.number().int().min(1),
     fromSlot: slot,

@@ -12,7 +12,7 @@ export const MAX_REVOKED_CERTIFICATES = 1000;
 export const revokedCertificateSchema = z.object({
   /** As `normalizeSerial` writes it. */
   serial: z.string().regex(/^[0-9A-F]{1,64}$/),
-  /** Tells apart the short numbers of authorities that count from 1. null: of any authority. */
+  /** Distinguishes the serial numbers of CAs that count from 1. null: matches any CA. */
   issuer: z.string().max(2000).nullable(),
 });
 export type RevokedCertificate = z.infer<typeof revokedCertificateSchema>;

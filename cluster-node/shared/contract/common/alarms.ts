@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { systemErrorSchema } from './system-error.ts';
 
-/** What a node stops doing while an alarm of each kind stands. */
+/** What a node stops doing while an alarm of each kind is active. */
 export const stoppedByAlarm = {
   diskFull: 'votes',
   /** The log cannot open a file, because the process or the host has no file descriptor left. */
@@ -17,7 +17,7 @@ export const stoppedByAlarm = {
   memoryShort: 'puts',
   /** A client has activated one of etcd's alarms. */
   activated: 'puts',
-  /** The majority that an unfinished recovery took for lost is back. */
+  /** The majority that an unfinished recovery assumed to be lost is back. */
   formerQuorum: 'puts',
   logDamaged: null,
   logUnreadable: null,
@@ -26,7 +26,7 @@ export const stoppedByAlarm = {
   fetchFailed: null,
   /** This node has other values in its chosen log than a majority. It serves no clients either. */
   logDiffers: 'votes',
-  /** Likewise, but no majority is known for either side. */
+  /** Like `logDiffers`, but neither side is known to have a majority. */
   logsSplit: 'votes',
   /** Another member has other values in its chosen log than a majority. */
   peerLogDiffers: null,
@@ -54,7 +54,7 @@ export const alarmKindSchema = z.enum(Object.keys(stoppedByAlarm) as AlarmKind[]
 
 export const alarmSchema = z.object({
   kind: alarmKindSchema,
-  /** The other member that it is about. */
+  /** The other member that the alarm is about. */
   memberSlot: z.number().int().optional(),
   /** What is wrong and what to do. */
   text: z.string(),

@@ -10,7 +10,7 @@ export interface ErrorDetails {
 
 /** null: it is none of these errors. */
 export function errorKindOf({ exitReason, systemError }: ErrorDetails) {
-  // The plan mends keys and configurations that may not be read.
+  // Applying the plan repairs keys and configuration files that the node may not read.
   if (exitReason === 'accessDenied' || (exitReason === undefined && isPermissionDenied(systemError)))
     return 'accessDenied';
   if (exitReason === 'diskReadOnly') return 'readOnly';

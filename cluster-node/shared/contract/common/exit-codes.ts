@@ -18,7 +18,7 @@ export const nodeExitCodes = {
   diskFailed: 6,
   /** No space for the first segment of the log. */
   diskFull: 7,
-  /** The log's disk failed a second time soon after the first: left down until someone has looked at the disk. */
+  /** The log's disk failed a second time soon after the first: left down until someone has checked the disk. */
   diskStoodDown: 8,
   /** Its state differed from the majority's: a restart rebuilds it. */
   stateDiverged: 9,
@@ -34,7 +34,7 @@ export const nodeExitCodes = {
   keyUnreadable: 13,
   /** The cluster went on without this node, in a later generation: it must never serve again. */
   superseded: 14,
-  /** The owner or the mode of the data keeps the node out. It comes back once it may use them. */
+  /** The data's owner or mode denies the node access. The node comes back once it has access. */
   accessDenied: 15,
   /** A bug or damaged memory broke a safety rule. The node stays down, so that it does not vote again unnoticed. */
   invariantViolated: 16,

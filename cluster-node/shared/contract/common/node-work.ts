@@ -1,4 +1,4 @@
-/** Long work that keeps a node from serving, and how far it is. */
+/** Long work that keeps a node from serving, and its progress. */
 import * as z from 'zod';
 
 const nodeWorkProgressSchema = z.object({

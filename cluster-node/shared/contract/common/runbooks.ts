@@ -1,4 +1,4 @@
-/** The runbooks: one page for each bad day, in the folder `docs/runbooks`. Console and command line carry them. */
+/** The runbooks in `docs/runbooks`, one for each kind of failure. The console and the command line include them. */
 import * as z from 'zod';
 
 export const runbookSchema = z.enum([

@@ -1,4 +1,4 @@
-/** The operating system's own error. It travels with exits and alarms, so that words and advice follow from it. */
+/** An operating system error. Exits and alarms include it, so that messages and advice can be derived from it. */
 import * as z from 'zod';
 
 const fields = z.object({
@@ -18,7 +18,7 @@ const thrownSchema = fields.extend({
   port: z.number().optional(),
 });
 
-/** The first one in the chain of causes. */
+/** Returns the first system error in the chain of causes. */
 export function systemErrorOf(error: unknown): SystemError | undefined {
   if (!(error instanceof Error)) return undefined;
   const { data } = thrownSchema.safeParse(error);
@@ -32,7 +32,7 @@ export function systemErrorOf(error: unknown): SystemError | undefined {
 export const isPermissionDenied = (error: SystemError | undefined) =>
   (error?.code === 'EACCES' || error?.code === 'EPERM') && error.address === undefined;
 
-/** The resolver's code for a question without an answer. */
+/** The resolver's error code for a query that timed out. */
 export const LOOKUP_TIMEOUT = 'ETIMEOUT';
 
 export const isDnsFailure = (error: SystemError | undefined) =>

@@ -22,15 +22,15 @@ export const faultLayerLabels: Readonly<Record<FaultLayer, string>> = {
 };
 
 export interface FaultDescription {
-  /** What a person aims it at. `node`: each action takes one node. `clients`: those of some nodes. */
+  /** The fault's target. `node`: each action takes one node. `clients`: the clients of some nodes. */
   readonly on: 'links' | 'node' | 'nodes' | 'cluster' | 'clients';
-  /** Where it can act, best first. Default: inside the node. */
+  /** Where the fault can act, best first. Default: inside the node. */
   readonly layers?: readonly FaultLayer[];
   /** For the help and the form. */
   readonly about: string;
   /** `votes`: the node runs, but cannot write its votes. `process`: a supervisor or systemd must start another one. */
   readonly disables?: 'process' | 'votes';
-  /** The node gets it as soon as the fault begins. */
+  /** The node receives this signal as soon as the fault begins. */
   readonly signal?: 'SIGTERM' | 'SIGKILL';
 }
 
@@ -39,7 +39,7 @@ export interface FaultEffectCheck {
   readonly withinMs: number;
   /** Text if the fault had an effect: "messages are delayed". */
   readonly seen: string;
-  /** Text if it had none: "no message was delayed yet". */
+  /** Text if the fault had no effect: "no message was delayed yet". */
   readonly unseen: string;
 }
 
@@ -55,16 +55,16 @@ interface ActionDescription extends FaultDescription {
 /** A fault that impairs links without cutting them. The sender of each link holds it. */
 export interface LinkFaultDescription<F = object> extends ActionDescription {
   readonly on: 'links';
-  /** Its settings, for its title: "100 ± 20 ms". */
+  /** Formats the fault's settings for its title: "100 ± 20 ms". */
   figures(fault: F): string;
-  /** The most that it does to a link. */
+  /** The fault's worst-case effect on a link. */
   impairs(fault: F): { delayMs: number; lossRatio: number };
 }
 
 /** A fault that nodes inject into their own disk, processor time or process. */
 export interface NodeFaultDescription<F = object> extends ActionDescription {
   readonly on: 'nodes' | 'cluster';
-  /** Its settings, for its title: "200 ms per write". */
+  /** Formats the fault's settings for its title: "200 ms per write". */
   figures?(fault: F): string;
   /** The nodes vote, but perhaps too late for clients. */
   votesTooLate?(fault: F): boolean;
@@ -80,7 +80,7 @@ export interface TrafficFaultDescription<F = object> extends FaultDescription {
   readonly layers: readonly FaultLayer[];
   /** Start of the title, followed by the clients or the number of links. */
   readonly verb: string;
-  /** Its settings, for its title. */
+  /** Formats the fault's settings for its title. */
   figures?(fault: F): string;
   /** The share of the traffic that may be lost. `all`: nothing passes for certain. */
   loses(fault: F): number | 'all';

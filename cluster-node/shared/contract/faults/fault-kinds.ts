@@ -55,7 +55,7 @@ const SOME_LOST = {
   figures: ({ lossRatio }: Numbers<'loss'>) => percent(lossRatio),
   loses: ({ lossRatio }: Numbers<'loss'>) => lossRatio,
 };
-/** What these two lose depends on the load. Everything on a connection waits behind a lost packet. */
+/** The loss caused by these two faults depends on the load. A lost packet delays everything on its connection. */
 const EXCESS_LOST = {
   figures: ({ bytesPerSecond }: Numbers<'bandwidth'>) => `${formatBytes(bytesPerSecond)}/s`,
   loses: () => 1,
@@ -216,7 +216,7 @@ export const faultDescriptions = {
 export type FaultKindName = keyof typeof faultDescriptions;
 export const faultKinds = Object.keys(faultDescriptions) as FaultKindName[];
 
-/** What all kinds have in common. */
+/** Returns the part of a fault's description that all kinds have in common. */
 export function describeFault(
   kind: FaultKindName,
 ): FaultDescription & { readonly settings: readonly FaultSettingName[] } {
@@ -244,7 +244,7 @@ export function faultHelpText(kind: FaultKindName): string {
 
 type Numbers<S extends FaultSettingName> = Record<FaultSettingField<S>, number>;
 
-/** The engine has a file of its own for the action of such a fault. */
+/** Describes a fault whose action the engine implements in a separate file. */
 function withOwnAction<On extends FaultDescription['on']>(on: On, about: string) {
   return { on, about, settings: [] };
 }

@@ -1,4 +1,4 @@
-/** How a fault of packets or clients says whose traffic it means. */
+/** How packet faults and client faults select the traffic that they affect. */
 import * as z from 'zod';
 import { faultLayers } from './fault-description.ts';
 import { hostAddressSchema } from '../cluster/node-config.ts';

@@ -45,7 +45,7 @@ export function settingSchema({ unit, min, max }: FaultSetting): z.ZodNumber {
 }
 
 type Described = typeof faultDescriptions;
-/** The fields that a schema has besides the kind and its settings, by what the kind is aimed at. */
+/** The fields that a schema has besides the kind and its settings, for each type of target. */
 type MoreFields = Record<FaultDescription['on'], z.ZodRawShape>;
 type SchemaOf<K, More extends MoreFields> = K extends FaultKindName
   ? z.ZodObject<
@@ -64,7 +64,7 @@ export function faultSchemas<K extends FaultKindName, More extends MoreFields>(k
   return schemas as [SchemaOf<K, More>, ...SchemaOf<K, More>[]];
 }
 
-/** A fault names no nodes: it hits the one that is given it. */
+/** A fault names no nodes: it affects the node that receives it. */
 const held = { links: { links: linksSchema }, node: {}, nodes: {}, cluster: {}, clients: clientFaultFields };
 
 export const faultSchema = z.discriminatedUnion('kind', faultSchemas(faultKinds, held));

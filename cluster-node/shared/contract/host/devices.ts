@@ -1,4 +1,4 @@
-/** What a node's data lies on, and the host's network cards. */
+/** The storage devices under a node's data, and the host's network cards. */
 import * as z from 'zod';
 import { formatPercent } from '../common/wording.ts';
 
@@ -21,12 +21,12 @@ export const storageLayerKinds = {
 export const storageLayerStates = {
   online: { level: 'ok', text: 'online' },
   unknown: { level: 'unknown', text: 'unknown' },
-  /** All its members are there, as in a new array or after a power cut. */
+  /** No member of the array is missing, as in a new array or after a power cut. */
   syncing: { level: 'warn', text: 'being synchronised' },
   errors: { level: 'warn', text: 'online, with errors' },
   rebuilding: { level: 'bad', text: 'being rebuilt' },
   degraded: { level: 'bad', text: 'degraded' },
-  /** It has errors that its redundancy could not repair. */
+  /** The layer has errors that its redundancy could not repair. */
   corrupt: { level: 'bad', text: 'corrupted' },
   readOnly: { level: 'bad', text: 'read-only' },
   failed: { level: 'bad', text: 'failed' },
@@ -36,7 +36,7 @@ export const storageLayerStates = {
 const keyOf = <Key extends string>(table: Record<Key, unknown>) => z.enum(Object.keys(table) as Key[]);
 
 const storageLayerSchema = z.object({
-  /** The file system has 0. A layer is followed by those that it lies on, which are deeper. */
+  /** 0 for the file system. Each layer is followed by its underlying layers, which have greater depths. */
   depth: z.number().int().min(0),
   kind: keyOf(storageLayerKinds).catch('other'),
   name: z.string(),
@@ -46,24 +46,24 @@ const storageLayerSchema = z.object({
   detail: z.string().optional(),
   serial: z.string().optional(),
   progressRatio: z.number().optional(),
-  /** Why its state is unknown. */
+  /** Why the layer's state is unknown. */
   why: z.string().optional(),
 });
 export type StorageLayer = z.infer<typeof storageLayerSchema>;
 
 const networkCardSchema = z.object({
   name: z.string(),
-  /** `missing`: its bond had it before. `unused`: it is down, and an operator has accepted that. */
+  /** `missing`: the card has disappeared from its bond. `unused`: it is down, and an operator has accepted that. */
   link: z.enum(['up', 'down', 'missing', 'unused']),
   bond: z.string().optional(),
-  /** It counts as down although it has a carrier, because LACP does not let it carry traffic. */
+  /** The card counts as down although it has a carrier, because LACP does not let it carry traffic. */
   isOutsideAggregator: z.boolean().optional(),
   /** In Mbit/s: now, and the highest that the node has seen. null: the card does not say. */
   speed: z.number().nullable(),
   bestSpeed: z.number().nullable(),
   /** Packets with errors since boot, in both directions. */
   errors: z.number(),
-  /** The errors since the last ten minutes without any. */
+  /** The current burst of errors. Ten minutes without an error end a burst. */
   burst: z.object({ errors: z.number(), lastAtUnixMs: z.number() }).optional(),
 });
 export type NetworkCard = z.infer<typeof networkCardSchema>;
@@ -72,12 +72,12 @@ export const devicesSchema = z.object({
   dataDir: z.string(),
   layers: z.array(storageLayerSchema),
   cards: z.array(networkCardSchema),
-  /** When an agent began to read it, on the host's clock. */
+  /** When an agent began to read the devices, on the host's clock. */
   readAtUnixMs: z.number().optional(),
 });
 export type Devices = z.infer<typeof devicesSchema>;
 
-/** All that `layer` lies on. */
+/** All the layers that underlie `layer`. */
 export function layersBelow(layers: readonly StorageLayer[], layer: StorageLayer): StorageLayer[] {
   const after = layers.slice(layers.indexOf(layer) + 1);
   const end = after.findIndex(({ depth }) => depth <= layer.depth);

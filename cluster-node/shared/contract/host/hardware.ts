@@ -7,7 +7,7 @@ import * as z from 'zod';
 const section = <T extends z.ZodType>(item: T) =>
   z.object({
     found: z.array(item),
-    /** Why some or all of it could not be read; null: everything was read. */
+    /** Why some or all of the values could not be read; null: everything was read. */
     unknown: z.string().nullable(),
   });
 
@@ -60,7 +60,7 @@ export type Hardware = z.infer<typeof hardwareSchema>;
 export const driveAttributeSchema = z.object({
   /** "ata-5", "nvme-media-errors", "scsi-grown-defects": the same on every drive of its kind. */
   key: z.string(),
-  /** As the drive calls it. */
+  /** The drive's own name for the attribute. */
   name: z.string(),
   value: z.number(),
   /** The vendor's own scale, where there is one: failing at or below `threshold`. */
@@ -89,7 +89,7 @@ export const driveSchema = z.object({
   unknown: z.string().nullable(),
   /** The drive is there, but could not be asked. */
   obstacle: z.enum(['needsRoot', 'asleep']).optional().catch(undefined),
-  /** It is attached through iSCSI, Fibre Channel, NVMe over Fabrics or USB. */
+  /** The drive is attached through iSCSI, Fibre Channel, NVMe over Fabrics or USB. */
   isExternal: z.boolean().optional(),
 });
 export type Drive = z.infer<typeof driveSchema>;

@@ -1,5 +1,5 @@
 /**
- * Where Synod keeps its files on a host. There are two places; nothing else on the host is written.
+ * Where Synod keeps its files on a host. There are two installation modes; nothing else on the host is written.
  *
  * `home`, below the login's home folder, with no rights beyond the login:
  *   ~/.synod/runtime/<version>/node                    the Node runtime, verified by digest
@@ -41,31 +41,31 @@ export const API_SOCKET = 'api.sock';
 /** Paths relative to a node's folder in `home`. */
 export const nodeLayout = {
   config: 'config.json',
-  /** Next to `config` in both places. It holds secrets. */
+  /** Next to `config` in both installation modes. It holds secrets. */
   duties: 'duties.json',
   /** Which runtime and release the supervisor starts: {"runtime": path, "release": path}, absolute. */
   launch: 'launch.json',
-  /** Written by the node at its first start: an empty data folder is lost data from then on. */
+  /** Written at the node's first start. After that, an empty data folder means lost data. */
   birth: 'born.json',
-  /** Exists while a fault keeps the node down or crashing. It is next to `birth` in both places. */
+  /** Exists while a fault keeps the node down or crashing. Stored in `stateDir`. */
   downtime: 'downtime.json',
-  /** The last runs that a failing disk ended. It is next to `birth` in both places. */
+  /** The last runs that a failing disk ended. Stored in `stateDir`. */
   diskExits: 'disk-exits.json',
-  /** The node's exits since it last served. It is next to `birth` in both places. */
+  /** The node's exits since it last served. Stored in `stateDir`. */
   exits: 'exits',
-  /** The alerts that the node knows, and what receivers were told. It is next to `birth` in both places. */
+  /** The alerts that the node knows, and what was delivered to receivers. Stored in `stateDir`. */
   alerts: 'alerts.json',
-  /** The turn for maintenance that the node has granted. It is next to `birth` in both places. */
+  /** The maintenance lock that the node has granted. Stored in `stateDir`. */
   maintenance: 'maintenance.json',
-  /** The operator's limits on clients. It is next to `birth` in both places. */
+  /** The operator's limits on clients. Stored in `stateDir`. */
   clientLimits: 'client-limits.json',
-  /** The drives that the node knows, with their baselines. It is next to `birth` in both places. */
+  /** The drives that the node knows, with their baselines. Stored in `stateDir`. */
   drives: 'drives.json',
-  /** What the data lay on at the last reading, and the network cards. It is next to `birth` in both places. */
+  /** The storage devices and network cards at the last reading. Stored in `stateDir`. */
   devices: 'devices.json',
-  /** The ages of revisions, for periodic compaction. It is next to `birth` in both places. */
+  /** The ages of revisions, for periodic compaction. Stored in `stateDir`. */
   compaction: 'compaction.json',
-  /** What V8 compiled at an earlier start. It is next to `birth` in both places. */
+  /** What V8 compiled at an earlier start. Stored in `stateDir`. */
   compiled: 'compiled.cache',
   tlsDir: 'tls',
   dataDir: 'data',
@@ -73,7 +73,7 @@ export const nodeLayout = {
   runDir: 'run',
   adminSocket: 'run/admin.sock',
   supervisorSocket: 'run/supervisor.sock',
-  /** Which processes these are: pid, start time, boot. */
+  /** These files identify a process by its pid, start time and boot. */
   supervisorPid: 'run/supervisor.json',
   nodePid: 'run/node.json',
   supervisorLock: 'run/supervisor.lock',
@@ -95,7 +95,7 @@ export interface NodePaths {
   readonly configDir: string;
   readonly config: string;
   readonly tlsDir: string;
-  /** What the node may write and what must survive: `birth`, and `dataDir` unless another disk was chosen for it. */
+  /** The node's writable, persistent state: the first-start file, and `dataDir` unless that is on another disk. */
   readonly stateDir: string;
   readonly birth: string;
   readonly dataDir: string;
@@ -125,14 +125,14 @@ export interface NodeUnit {
   readonly path: string;
 }
 
-/** One place, with absolute paths. */
+/** The absolute paths of one installation mode. */
 export interface HostPaths {
   readonly name: InstallMode;
   /** Folders that belong to Synod alone. They are removed when nothing of Synod is left. */
   readonly roots: readonly string[];
   runtime(version: string): string;
   release(version: string): string;
-  /** A folder for each node of this place, by its id; each is the node's `configDir`. */
+  /** A folder for each node of this installation, by its id; each is the node's `configDir`. */
   readonly nodesDir: string;
   node(nodeId: string): NodePaths;
   clusterRecord(clusterId: string): string;
@@ -154,7 +154,7 @@ export function dataDirOn(folder: string, nodeId: string): string {
 /** In the data folder: the disks of the members that the node has met. */
 export const KNOWN_DISKS_FILE = 'peers.json';
 
-/** The node's note of birth in a generation of its cluster. */
+/** The path of the node's first-start file for a generation of its cluster. */
 export function firstStartPathOf(
   { birth, stateDir }: Pick<NodePaths, 'birth' | 'stateDir'>,
   generation: number,
@@ -208,14 +208,14 @@ function systemUnit(name: string): NodeUnit {
 }
 
 /**
- * A node's faults in the kernel: each has a note in `folder`, which only root can write, and a table of nftables whose
+ * A node's faults in the kernel: each has a file in `folder`, which only root can write, and a table of nftables whose
  * name ends with the fault's id.
  */
 export function packetFaultsOf(nodeId: string) {
   return { folder: `/run/synod_packets-${nodeId}`, tablePrefix: `synod_${nodeId}_` };
 }
 
-/** Keeps needrestart from restarting a node in the system place. */
+/** Keeps needrestart from restarting a node in the `system` installation mode. */
 export function needrestartOverrideOf(nodeId: string): string {
   return `/etc/needrestart/conf.d/synod-${nodeId}.conf`;
 }

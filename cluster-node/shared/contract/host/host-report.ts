@@ -34,9 +34,9 @@ export const hostReportSchema = z.object({
   smart: z.object({
     /** On the host's clock. null: there was no reading since the node started. */
     readAtUnixMs: z.number().nullable(),
-    /** Drives that answered then. */
+    /** The number of drives that responded at that reading. */
     drives: z.number().int(),
-    /** Why some or all drives are not watched. */
+    /** Why some or all drives are not monitored. */
     unknown: z.string().nullable(),
     /** The timer's readings have stopped. */
     isOverdue: z.boolean(),

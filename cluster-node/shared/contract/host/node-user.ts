@@ -1,7 +1,7 @@
 /**
- * Shell functions for root in the system place. The node's user controls `BASE/synod/NODE-ID`, where BASE is /var/lib,
- * /run or a chosen data folder, and can replace anything in it with a symbolic link between a check and a write. So
- * files there are changed as that user. Root only creates folders and sets owners, always through its working
+ * Shell functions for root in the `system` installation mode. The node's user controls `BASE/synod/NODE-ID`, where BASE
+ * is /var/lib, /run or a chosen data folder, and can replace anything in it with a symbolic link between a check and a
+ * write. So files there are changed as that user. Root only creates folders and sets owners, always through its working
  * directory, which no link can redirect.
  */
 import { SYSTEM_USER } from './host-layout.ts';
@@ -40,8 +40,8 @@ const HAND_OVER = `hand_over() (
 )`;
 
 /**
- * `hand_over_files PATH` also gives it the files of its predecessor on a reinstalled host, whose ID may be another. It
- * leaves out root's files and hard links, and `--from` checks the owner again on the file that is changed.
+ * `hand_over_files PATH` also gives the node's user the files of its predecessor on a reinstalled host, whose ID may be
+ * another. It leaves out root's files and hard links, and `--from` checks the owner again on the file that is changed.
  */
 const HAND_OVER_FILES = `hand_over_files() (
   hand_over "$1" && enter "$1" || exit 1
@@ -52,7 +52,7 @@ const HAND_OVER_FILES = `hand_over_files() (
   sync -f "$@"
 )`;
 
-/** `open_to_node PATH` fails if the node's user cannot get there. A script would take the data for missing. */
+/** `open_to_node PATH` fails if the node's user cannot access PATH, where the data would otherwise seem missing. */
 const OPEN_TO_NODE = `open_to_node() {
   [ -d "$1" ] || return 0
   hand_over "$1" && as_node ls -d -- "$1/." >/dev/null

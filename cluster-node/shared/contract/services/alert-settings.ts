@@ -32,7 +32,7 @@ const common = {
   ca: authoritiesSchema.optional(),
 };
 
-/** Its URL is a secret, because chat tools and heartbeat services put their token into it. */
+/** The receiver's URL is a secret, because chat tools and heartbeat services put their token into it. */
 export const httpReceiverSchema = z.object({
   ...common,
   kind: z.enum(['alertmanager', 'webhook', 'heartbeat']),
@@ -46,7 +46,7 @@ export const httpReceiverSchema = z.object({
 });
 export type HttpReceiver = z.infer<typeof httpReceiverSchema>;
 
-/** Its secret is the password of `user`. */
+/** A mail receiver's secret is the password of `user`. */
 export const mailReceiverSchema = z.object({
   ...common,
   kind: z.literal('mail'),

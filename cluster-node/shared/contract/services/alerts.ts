@@ -8,7 +8,7 @@ export const alertDelayBounds = { min: 1000, max: 600_000 };
 /** Time to connect to a receiver, and for one call that waits for a test. */
 export const SEND_TIMEOUT_MS = 8000;
 
-/** `waiting`: the attempt goes on. `token`: the receiver wants one, or another. */
+/** `waiting`: the attempt is still running. `token`: the receiver requires a token, or a different token. */
 export const deliveryFailureCauseSchema = z
   .enum([...outboundFailureCauses, 'waiting', 'token', 'wrongUrl', 'wrongFormat', 'mailLogin', 'mailAddresses'])
   .catch('unknown');
@@ -20,13 +20,13 @@ export const firingAlertSchema = z.object({
   title: z.string(),
   sinceUnixMs: z.number(),
   isSilenced: z.boolean(),
-  /** Its trouble comes and goes, so it may be gone at this moment. */
+  /** The alert's problem is intermittent, so it may be absent right now. */
   isRecurring: z.boolean().optional(),
 });
 
 export const alertStatusSchema = z.object({
   firing: z.array(firingAlertSchema),
-  /** Receivers that this node has something for and does not reach, or whose last test failed. */
+  /** Receivers to which this node cannot deliver a pending message, or whose last test failed. */
   failures: z.array(
     z.object({
       receiver: z.string(),

@@ -1,7 +1,7 @@
-/** What the nodes tell each other, and the console, about the log that follows the backups to their store. */
+/** What the nodes tell each other, and the console, about log archiving. */
 import * as z from 'zod';
 
-/** A place in the log. Every write that was acknowledged before its time is at or below its slot. */
+/** A position in the log. Every write that was acknowledged before its time is at or below its slot. */
 export const logPointSchema = z.object({
   slot: z.number().int(),
   revision: z.number().int(),
@@ -13,34 +13,39 @@ export const logPointSchema = z.object({
 });
 export type LogPoint = z.infer<typeof logPointSchema>;
 
-/** What a store has of one history: its newest backup, and the end of the pieces that lead to it or continue it. */
+/**
+ * One history at a destination: its newest backup, and the end of the segments that lead to or continue that backup.
+ */
 export const archiveEndsSchema = z.object({ backup: logPointSchema.nullable(), log: logPointSchema.nullable() });
 export type ArchiveEnds = z.infer<typeof archiveEndsSchema>;
 
 const archivingProgressSchema = archiveEndsSchema.extend({
   location: z.string(),
-  /** The higher one is newer. The ends cannot tell, because a store may lose files. */
+  /** A higher version is newer. The ends cannot show which is newer, because a destination may lose files. */
   version: z.number(),
-  /** When the store was last listed, and the time of the newest backup that had been sent by then. */
+  /** When the destination was last listed, and the time of the newest backup that had been sent by then. */
   listed: z.object({ atUnixMs: z.number(), sentUnixMs: z.number() }),
-  /** 1 once it has no backup that the nodes' logs can continue, and one more for each backup until the log has caught up. */
+  /**
+   * Becomes 1 when the destination has no backup that the nodes' logs can continue, and increases with each backup
+   * until archiving has caught up.
+   */
   misses: z.number().int(),
 });
 export type ArchivingProgress = z.infer<typeof archivingProgressSchema>;
 
 export const archiverStateSchema = z.object({
-  /** The revision of the duties that it follows. */
+  /** The revision of the duties that the node follows. */
   revision: z.number(),
   progress: archivingProgressSchema.nullable(),
-  /** The time of the newest backup that it knows to be in the store. */
+  /** The time of the newest backup that the node knows to be at the destination. */
   sentUnixMs: z.number(),
-  /** It can read its log from this slot on. */
+  /** The node can read its log from this slot on. */
   firstSlot: z.number().int(),
   leads: z.boolean(),
-  /** It is a voter with a quorum, and nothing speaks against its log. */
+  /** The node is a voter with a quorum, and has no reason to doubt its log. */
   isAble: z.boolean(),
   isBusy: z.boolean(),
-  /** `version`: that of the progress at that time. */
+  /** `version`: the version of the archiving progress at the time of the failure. */
   failure: z.object({ text: z.string(), atUnixMs: z.number(), version: z.number() }).nullable(),
 });
 export type ArchiverState = z.infer<typeof archiverStateSchema>;

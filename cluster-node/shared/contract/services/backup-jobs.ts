@@ -27,7 +27,7 @@ const destinationWithLoginSchema = z.discriminatedUnion('kind', [
     proxy: proxyWithLoginSchema.optional(),
   }),
 ]);
-/** A store with what is needed to log in. */
+/** A backup destination with its credentials. */
 export type DestinationWithLogin = z.infer<typeof destinationWithLoginSchema>;
 
 /** A missing secret key is empty. */
@@ -37,7 +37,7 @@ export function destinationWithLogin(store: BackupDestination, file: DutiesFile 
   return { ...store, secretKey, sessionToken, proxy: proxyOf(file) };
 }
 
-/** The setting that would mend a failure of the store. A job tells it by its exit code. */
+/** The setting that would fix a failure of the destination. A job reports it through its exit code. */
 export const missingSettingSchema = z.enum(['ca', 'login', 'route', 'proxy']);
 export type MissingSetting = z.infer<typeof missingSettingSchema>;
 const LACK_EXIT_CODES: Readonly<Record<MissingSetting, number>> = { ca: 80, login: 81, route: 82, proxy: 83 };
@@ -51,7 +51,7 @@ export class StoreError extends Error {
   }
 }
 
-/** Also looks into the error's causes. */
+/** Also checks the error's causes. */
 export function missingSettingOf(error: unknown): MissingSetting | undefined {
   if (error instanceof StoreError) return error.lack;
   return error instanceof Error ? missingSettingOf(error.cause) : undefined;
@@ -70,7 +70,7 @@ export function jobErrorOf(said: string, exitCode: number | null): StoreError {
 }
 
 const unreadableBackupSchema = z.object({ unread: backupMetadataSchema.shape.name, reason: z.string() });
-/** A backup whose note could not be read. */
+/** A backup whose metadata could not be read. */
 export type UnreadableBackup = z.infer<typeof unreadableBackupSchema>;
 
 export function parseUnreadableBackups(printed: string): UnreadableBackup[] {
@@ -86,7 +86,7 @@ export function parseUnreadableBackups(printed: string): UnreadableBackup[] {
 /** The ends of a generation's current history at the destination. */
 export const archiveExtentSchema = archiveEndsSchema.extend({
   fork: historyForkSchema.optional(),
-  /** The ends of its last files, in the order of their slots. */
+  /** The ends of the history's last files, in the order of their slots. */
   points: z.array(logPointSchema).default([]),
   /** The end of a file that a later segment follows by its slots, but not by its checksum. */
   abandoned: logPointSchema.optional(),
@@ -99,7 +99,9 @@ export type ArchiveExtent = z.infer<typeof archiveExtentSchema>;
 const own = { folder: z.string(), keepFreeBytes: z.number() };
 
 export const backupJobSchema = z.discriminatedUnion('kind', [
-  /** A snapshot follows the job. Prints the note, which the node writes: only it knows that the snapshot was whole. */
+  /**
+   * A snapshot follows the job. Prints the metadata for the node to write: only it knows if the snapshot was complete.
+   */
   z.object({
     kind: z.literal('take'),
     ...own,
@@ -116,7 +118,9 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     peer: z.object({ nodeId: z.string(), address: z.string(), peerPort: z.number() }),
     tls: z.object({ ca: z.string(), cert: z.string(), key: z.string() }),
   }),
-  /** Gives the store those of the notes' backups that it lacks and would keep, then prunes it. Prints why pruning failed. */
+  /**
+   * Uploads the listed backups that the destination lacks and would keep, then prunes it. Prints why pruning failed.
+   */
   z.object({
     kind: z.literal('send'),
     ...own,
@@ -125,12 +129,12 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     store: destinationWithLoginSchema,
     keep: retentionSchema,
   }),
-  /** The piece's bytes follow the job, as one file of formats/file-stream.ts. */
+  /** The segment's bytes follow the job, as one file of formats/file-stream.ts. */
   z.object({
     kind: z.literal('sendPiece'),
     ...own,
     piece: archivedSegmentSchema,
-    /** It follows a backup, and not another piece. */
+    /** The segment follows a backup, not another segment. */
     isFirst: z.boolean(),
     /** The sender's member slot, for the receipt. During an upgrade, a node of 0.4.0 may start this program without it. */
     sentBy: z.number().int().optional(),
@@ -138,18 +142,18 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     recipients: z.array(z.string()),
     store: destinationWithLoginSchema,
   }),
-  /** Prints `ArchiveExtent`. It need not look at pieces before that time. */
+  /** Prints `ArchiveExtent`. Segments before the given time can be skipped. */
   z.object({
     kind: z.literal('findEnds'),
     store: destinationWithLoginSchema,
     generationId: generationIdSchema,
     sinceUnixMs: z.number(),
-    /** If the newest backup's note cannot be read, an older one counts. */
+    /** If the newest backup's metadata cannot be read, an older backup is used. */
     skipsUnreadable: z.boolean().optional(),
     /** Prints the points of all histories up to this slot instead, to find where a new history has left them. */
     sharedUpTo: z.number().optional(),
   }),
-  /** Prints `BackupChainCheck`. Of the files in the chain `known`, it checks only that they are there with their size. */
+  /** Prints `BackupChainCheck`. For files in the chain `known`, it checks only their existence and size. */
   z.object({
     kind: z.literal('checkChain'),
     folder: own.folder,
@@ -160,18 +164,18 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     /** Also finds out what is mounted at the destination. */
     checksMount: z.boolean(),
   }),
-  /** Prints a note or an `UnreadableBackup` on each line. `clusterId` null: of all clusters. */
+  /** Prints a backup's metadata or an `UnreadableBackup` on each line. `clusterId` null: all clusters. */
   z.object({ kind: z.literal('list'), store: destinationWithLoginSchema, clusterId: z.string().nullable() }),
   /** Prints a backup. */
   z.object({ kind: z.literal('read'), store: destinationWithLoginSchema, name: backupMetadataSchema.shape.name }),
-  /** Prints the cluster's pieces as formats/segment-listing.ts says. Earlier releases neither print nor read sizes. */
+  /** Lists the cluster's segments (formats/segment-listing.ts). Earlier releases neither print nor read sizes. */
   z.object({
     kind: z.literal('listPieces'),
     store: destinationWithLoginSchema,
     clusterId: backupMetadataSchema.shape.clusterId,
     withSizes: z.boolean().optional(),
   }),
-  /** Prints the pieces as formats/file-stream.ts says. It fails at the first that it cannot read, after all before it. */
+  /** Prints the segments in order (formats/file-stream.ts), and fails when it reaches an unreadable segment. */
   z.object({ kind: z.literal('readPieces'), store: destinationWithLoginSchema, names: z.array(segmentNameSchema) }),
 ]);
 export type BackupJob = z.infer<typeof backupJobSchema>;
@@ -181,5 +185,5 @@ export function encodeJob(job: BackupJob): string {
   return `${JSON.stringify(job)}\n`;
 }
 
-/** Names the socket through which a node sends to a folder. Unset: it starts that job itself. */
+/** Names the socket through which a node sends to a folder. Unset: the node starts that job itself. */
 export const SENDER_SOCKET_VARIABLE = 'SYNOD_SENDER';

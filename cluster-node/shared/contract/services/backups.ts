@@ -14,7 +14,7 @@ import { keyIdSchema, verificationReportSchema } from './verification.ts';
 export const BACKUP_FOLDER = 'backups';
 /** Name of the duties' secret that holds the secret key for S3. */
 export const S3_SECRET = 'backups/s3';
-/** The same for the session token of a temporary login. */
+/** Name of the secret that holds the session token of a temporary login. */
 export const S3_TOKEN_SECRET = 'backups/s3-token';
 export const DEFAULT_REGION = 'us-east-1';
 
@@ -69,7 +69,7 @@ export const s3StoreSchema = z.object({
     .optional(),
 });
 
-/** A place off the hosts. */
+/** Where backups are stored outside the cluster's hosts. */
 export const backupDestinationSchema = z.discriminatedUnion('kind', [folderStoreSchema, s3StoreSchema]);
 export type BackupDestination = z.infer<typeof backupDestinationSchema>;
 
@@ -119,7 +119,7 @@ export function backupName({
   return `${clusterName}.${clusterId}.${time}.backup${isEncrypted ? '.age' : ''}`;
 }
 
-/** null: no node gives a backup this name. */
+/** null: this is not the name of a scheduled backup. */
 export function readBackupName(name: string): ParsedBackupName | null {
   const [, clusterName = '', clusterId = '', year, month, day, hour, minute, second, ms, age] = NAME.exec(name) ?? [];
   const createdAtUnixMs = Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}${ms}Z`);
@@ -127,7 +127,7 @@ export function readBackupName(name: string): ParsedBackupName | null {
   return { name, clusterName, clusterId, createdAtUnixMs, isEncrypted: age !== undefined };
 }
 
-/** Added to a backup's name for the file of its note. */
+/** Appended to a backup's name to form the name of its metadata file. */
 export const METADATA_SUFFIX = '.json';
 
 /** Describes a backup, also an encrypted one. It is written after the backup was read back, so it marks a good one. */
@@ -139,14 +139,14 @@ export const backupMetadataSchema = z.object({
   createdAtUnixMs: z.number().min(0).max(8e15),
   isEncrypted: z.boolean(),
   revision: z.number().int().min(1),
-  /** Where in which log it was taken, so that pieces can continue it. Earlier releases note neither. */
+  /** The backup's position in the log, so that archived segments can continue it. Missing for earlier releases. */
   slot: z.number().int().min(0).optional(),
   generationId: generationIdSchema.optional(),
-  /** The running checksum after its slot. Missing before 0.6.0. */
+  /** The running checksum after the backup's slot. Missing before 0.6.0. */
   checksum: z.number().optional(),
   /** Only at the destination, in a history that began with a fork. `generationId` is then the ID of that history. */
   fork: historyForkSchema.optional(),
-  /** The keys that it is encrypted to. Missing before 0.5.0. */
+  /** The keys that the backup is encrypted to. Missing before 0.5.0. */
   keyId: keyIdSchema.optional(),
   /** Only at the destination: the member slot of the node that has sent it there. Missing before 0.5.0. */
   sentBy: z.number().int().optional(),
@@ -156,7 +156,7 @@ export const backupMetadataSchema = z.object({
 });
 export type BackupMetadata = z.infer<typeof backupMetadataSchema>;
 
-/** How a copy differs from its note. null: it does not. */
+/** How a copy of a backup differs from its metadata. null: they match. */
 export function backupCopyMismatch(
   copy: Pick<BackupMetadata, 'fileBytes' | 'fileSha256'>,
   note: typeof copy,
@@ -165,7 +165,7 @@ export function backupCopyMismatch(
   return copy.fileSha256 === note.fileSha256 ? null : 'it is damaged: its SHA-256 does not match';
 }
 
-/** null: the text is no note. */
+/** null: the text is not valid metadata. */
 export function parseBackupMetadata(text: string): BackupMetadata | null {
   return tryParseJson(backupMetadataSchema, text);
 }
@@ -178,9 +178,9 @@ const troubleSchema = z.object({
 export type BackupProblem = z.infer<typeof troubleSchema>;
 
 const archivingReportSchema = z.object({
-  /** The report with the highest one is the newest. */
+  /** The report with the highest version is the newest. */
   version: z.number(),
-  /** The latest point that the store can restore. null: there is none in this generation. Missing: unknown. */
+  /** The latest point that the destination can restore. null: there is none in this generation. Missing: unknown. */
   restorable: logPointSchema.nullish(),
   trouble: troubleSchema.nullable(),
 });
@@ -188,22 +188,22 @@ export type ArchivingReport = z.infer<typeof archivingReportSchema>;
 
 /** What one node knows of the whole cluster's scheduled backups. */
 export const backupReportSchema = z.object({
-  /** When the last good one began. null: it knows of none. */
+  /** When the last good backup began. null: the node knows of none. */
   lastAtUnixMs: z.number().nullable(),
   trouble: troubleSchema.nullable(),
-  /** When it last compared with a quorum, and whether nothing was left to do then. */
+  /** When the node last compared its backups with a quorum, and whether no work was left then. */
   lookedAtUnixMs: z.number(),
   isSettled: z.boolean(),
-  /** What this node follows. Nodes of earlier releases do not report it. */
+  /** The schedule that this node follows. Nodes of earlier releases do not report it. */
   everyMs: z.number().optional(),
   handling: backupHandlingSchema.optional(),
-  /** The member that has last sent to the folder, if that was on its host's own disk. */
+  /** The member that last wrote to the destination folder, if that folder was on its host's local disk. */
   ownDiskOf: z.number().int().optional(),
-  /** When it last pruned the store, and why expired backups are still there. */
+  /** When the node last pruned the destination, and why expired backups are still there. */
   pruning: z.object({ atUnixMs: z.number(), warning: z.string().optional() }).optional(),
-  /** The newest backup that it knows to be in the store. It has a `revision` only if it is of this generation. */
+  /** The newest backup known to be at the destination. It has a `revision` only if it is of this generation. */
   sent: z.object({ atUnixMs: z.number(), revision: z.number().optional() }).optional(),
-  /** Only while the log follows the backups to their store. */
+  /** Present only while log archiving is on. */
   log: archivingReportSchema.optional(),
   /** Only with a destination. Missing before 0.5.0. */
   verification: verificationReportSchema.optional(),
@@ -226,7 +226,7 @@ export function backupProblemIn(reports: readonly BackupReport[]): BackupProblem
         : other.isSettled && other.lookedAtUnixMs >= lookedAtUnixMs,
     );
   const ofBackups = reports.find((report) => report.trouble !== null && !isOutdated(report))?.trouble;
-  // A node that has just started, or has had no quorum, does not know yet that the log is late.
+  // A node that has just started, or has had no quorum, does not know yet that log archiving is behind.
   const logs = reports.flatMap(({ log }) => log ?? []);
   const timeOf = ({ restorable }: ArchivingReport) => restorable?.untilUnixMs ?? 0;
   const isPassed = (late: ArchivingReport) =>

@@ -9,7 +9,7 @@ import { generationIdSchema, parseGenerationId } from '../cluster/generation.ts'
 import type { LinkedSegment, ArchivedSegment } from './segments.ts';
 import { type LogPoint, logPointSchema } from './archiving.ts';
 
-/** Every backup of a later history has this in its note at the destination. */
+/** Every backup of a later history has this in its metadata at the destination. */
 export const historyForkSchema = z.object({
   generationId: generationIdSchema,
   /** The last archived point that is known to be part of this history too. null: none was found. */
@@ -122,7 +122,7 @@ export function segmentContradicts(
   return own !== undefined && checksum !== undefined && own !== checksum;
 }
 
-/** Pairs each segment that contradicts the end of another with that other. */
+/** Finds the pairs of segments in which one contradicts the final checksum of the other. */
 export function conflictingSegments<P extends LinkedSegment>(segments: readonly P[]): { ended: P; next: P }[] {
   const linked = segments.filter(({ link }) => link !== undefined);
   const byEnd = Map.groupBy(linked, ({ generationId, lastSlot }) => `${generationId} ${lastSlot}`);

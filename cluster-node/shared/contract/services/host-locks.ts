@@ -1,7 +1,7 @@
-/** A host needs the turn of each cluster that has a node on it. The console and the command on the host share this. */
+/** A host needs the maintenance lock of every cluster with a node on it. Used by the console and the host's command. */
 import type { LockRefusal, LockResult, LockRequest } from './maintenance.ts';
 
-/** The turn of one node's cluster. */
+/** The maintenance lock of one node's cluster. */
 export interface NodeMaintenanceLock {
   take(request: LockRequest): Promise<LockResult>;
   release(isForced: boolean, lockId?: string): Promise<LockResult>;
@@ -15,8 +15,8 @@ export interface RetryOptions {
 }
 
 /**
- * Takes all turns or none, so that two hosts never wait for each other. A turn stays if it was held before, or if
- * another command has extended it meanwhile.
+ * Acquires all locks or none, so that two hosts never wait for each other. After a refusal, a lock is kept if it was
+ * already held, or if another command has extended it meanwhile.
  */
 export async function acquireMaintenanceLocks(
   locks: readonly NodeMaintenanceLock[],
@@ -43,7 +43,7 @@ export async function releaseMaintenanceLocks(
   return results.find(({ kind }) => kind !== 'done') ?? { kind: 'done', isChanged };
 }
 
-/** Tries until it is done, the time is over, or waiting cannot help. */
+/** Retries until the call succeeds, the timeout expires, or waiting cannot help. */
 export async function retryLockCall(attempt: () => Promise<LockResult>, patience: RetryOptions): Promise<LockResult> {
   const untilMs = patience.nowMs() + patience.waitMs;
   for (;;) {

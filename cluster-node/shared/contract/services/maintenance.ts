@@ -1,12 +1,12 @@
-/** A cluster has one turn for maintenance. The host that holds it may go down: docs/operating/members.md. */
+/** A cluster has one maintenance lock. The host that holds it may go down: docs/operating/members.md. */
 import * as z from 'zod';
 
 export const DEFAULT_MAINTENANCE_MS = 3_600_000;
 export const maintenanceBounds = { min: 10_000, max: 7 * 86_400_000 };
 export const lockWaitBounds = { min: 0, max: 86_400_000 };
-/** The turn of a stop only has to last until the node is down: from then on the others see that it is missing. */
+/** The lock for a stop only has to last until the node is down: from then on the others see that it is missing. */
 export const STOP_LOCK_TTL_MS = 15_000;
-/** A node answers a call about the turn within this time. */
+/** A node answers a call about the maintenance lock within this time. */
 export const LOCK_CALL_TIMEOUT_MS = 20_000;
 
 /** The time is relative, because the clocks of hosts differ. */
@@ -14,7 +14,7 @@ export const maintenanceLockSchema = z.object({
   turnId: z.string(),
   nodeId: z.string(),
   remainingMs: z.number().min(0).max(maintenanceBounds.max),
-  /** For one planned stop of the node, not for maintenance: it silences nothing and moves no leader. */
+  /** The lock covers one planned stop of the node, not maintenance: it silences no alerts and moves no leader. */
   isStop: z.boolean().optional(),
 });
 export type MaintenanceLock = z.infer<typeof maintenanceLockSchema>;
@@ -23,14 +23,14 @@ const lockRefusalSchema = z.object({
   kind: z.enum(['held', 'wouldLoseQuorum', 'degraded', 'tooFewVoters', 'stillLeads', 'notLevel', 'noAnswer', 'tooOld']),
   /** One sentence that names the cluster. */
   reason: z.string(),
-  /** For a stop: only the maintenance of this other node is in the way. */
+  /** For a stop: the only obstacle is that this other node is in maintenance. */
   inMaintenance: z.string().optional(),
   /** For a stop: the node does not serve. */
   isIdle: z.boolean().optional(),
 });
 export type LockRefusal = z.infer<typeof lockRefusalSchema>;
 
-/** `isChanged` false: the turn was already held, or already free. `turnId`: what the call has taken. */
+/** `isChanged` false: the lock was already held, or already free. `turnId` identifies the lock that was acquired. */
 export const lockResultSchema = z.union([
   z.object({ kind: z.literal('done'), isChanged: z.boolean(), turnId: z.string().optional() }),
   lockRefusalSchema,
@@ -50,19 +50,19 @@ export const acquireLockSchema = lockRequestSchema.extend({
 });
 export type LockRequest = Pick<z.infer<typeof acquireLockSchema>, 'forMs' | 'allowsDegraded' | 'isStop'>;
 export const releaseLockSchema = lockRequestSchema.extend({
-  /** Also if the node has not caught up. */
+  /** Releases the lock even if the node has not caught up. */
   isForced: z.boolean(),
-  /** Ends only this turn, and none that has extended it since. */
+  /** Releases only the lock with this id, and not a later extension of it. */
   turnId: z.string().optional(),
 });
 
-/** Between nodes. Those of earlier releases ignore it. */
+/** Lock messages between nodes. Earlier releases ignore them. */
 export const maintenanceLockMessageSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('ask'),
     askId: z.string(),
     grant: maintenanceLockSchema.optional(),
-    /** Ids of turns of the same node that `grant` takes the place of. */
+    /** Ids of the same node's locks that `grant` replaces. */
     replaces: z.array(z.string()).optional(),
     end: z.string().optional(),
     /** For a stop, a node that serves in spite of an injected fault counts as one that works. */

@@ -13,7 +13,7 @@ export const proxySchema = z.object({
 export type ProxySettings = z.infer<typeof proxySchema>;
 
 export const proxyWithLoginSchema = proxySchema.extend({ password: z.string().optional() });
-/** A proxy with what is needed to log in. */
+/** A proxy with its credentials. */
 export type ProxyWithLogin = z.infer<typeof proxyWithLoginSchema>;
 
 /** The proxy of a file of duties, if it has one. */

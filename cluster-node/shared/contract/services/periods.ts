@@ -1,4 +1,4 @@
-/** What a store can restore: a backup, and every moment after it that an unbroken row of pieces reaches. */
+/** What a destination can restore: a backup, and every later point that an unbroken chain of segments reaches. */
 import * as z from 'zod';
 import { parseGenerationId } from '../cluster/generation.ts';
 import type { BackupMetadata } from './backups.ts';
@@ -16,7 +16,7 @@ import type { LogPoint } from './archiving.ts';
 const restorePointSchema = z.object({ atUnixMs: z.number(), revision: z.number() });
 export type RestorePoint = z.infer<typeof restorePointSchema>;
 
-/** The first whole second of a period that begins at this moment. An earlier one cannot be restored. */
+/** The first whole second of a period that begins at this restore point. Earlier seconds cannot be restored. */
 export const firstSecondOf = ({ atUnixMs }: RestorePoint) => Math.ceil(atUnixMs / 1000) * 1000;
 
 const restorablePeriodSchema = z.object({
@@ -25,25 +25,25 @@ const restorablePeriodSchema = z.object({
   generationId: z.string(),
   from: restorePointSchema,
   to: restorePointSchema,
-  /** The cluster has discarded these revisions in a fork. Their times lead to them, but their numbers may not. */
+  /** The cluster has discarded these revisions in a fork. They can be selected by time, but not always by number. */
   isDiscarded: z.literal(true).optional(),
-  /** No checksum shows that its log continues the period before it. A restore checks that, and fails if it does not. */
+  /** No checksum proves that this period's log continues the previous period. A restore fails if it does not. */
   isUnverified: z.literal(true).optional(),
 });
 export type RestorablePeriod = z.infer<typeof restorablePeriodSchema>;
 
 const restoreGapSchema = z.object({
   clusterId: z.string(),
-  /** `newGeneration`: a restore in place or a recovery lies in it. */
+  /** `newGeneration`: a restore in place or a recovery happened during the gap. */
   cause: z.enum(['logMissing', 'newGeneration']),
-  /** The last good moment before it. */
+  /** The last restore point before the gap. */
   from: restorePointSchema,
   /** null: no period follows. */
   to: restorePointSchema.nullable(),
 });
 export type RestoreGap = z.infer<typeof restoreGapSchema>;
 
-/** Both are oldest first. A backup that no piece follows is in no period, but can still be restored. */
+/** Both are oldest first. A backup that no segment follows is in no period, but can still be restored. */
 export const restorableRangesSchema = z.object({
   periods: z.array(restorablePeriodSchema),
   gaps: z.array(restoreGapSchema),
@@ -53,9 +53,9 @@ export type RestorableRanges = z.infer<typeof restorableRangesSchema>;
 type Base = Pick<BackupMetadata, 'createdAtUnixMs' | 'revision' | 'slot' | 'checksum' | 'generationId' | 'fork'>;
 
 /**
- * The unbroken row of pieces that continues a backup, in the order of a replay. A piece may begin with slots that are
- * applied already. Files join by checksum wherever both have one. Empty for the backup of an earlier release, whose note has
- * no slot.
+ * The unbroken chain of segments that continues a backup, in replay order. A segment may begin with slots that are
+ * already applied. Two files join by checksum if both have one. Empty for a backup of an earlier release, whose
+ * metadata has no slot.
  */
 export function segmentsAfter<T extends LinkedSegment>(backup: Base, segments: readonly T[]): T[] {
   return rowAfter(backup, inOrder(segments.filter(({ generationId }) => generationId === backup.generationId)));
@@ -85,19 +85,19 @@ function rowAfter<T extends LinkedSegment>({ slot, createdAtUnixMs, checksum }: 
   return row;
 }
 
-/** A piece with a flaw continues no period, but shows that the log went on. */
+/** A damaged segment continues no period, but shows that the log went on. */
 type FoundSegment = LinkedSegment & { readonly flaw?: string };
 
 type Span = Pick<RestorablePeriod, 'from' | 'to'>;
 
 interface FoundPeriod extends RestorablePeriod {
-  /** The store has pieces of later slots, which the period does not reach. */
+  /** The destination has segments of later slots, which the period does not reach. */
   readonly isOpen: boolean;
   readonly lastSlot: number;
   readonly unverified: readonly Span[];
 }
 
-/** The backups and pieces may be of several clusters, and may be given twice. */
+/** The backups and segments may belong to several clusters, and may contain duplicates. */
 export function restorableRangesOf(notes: readonly Base[], found: readonly FoundSegment[]): RestorableRanges {
   const { backups, pieces } = withSharedFiles({ backups: notes, pieces: found });
   const discarded = discardedHistories(backups);
@@ -145,7 +145,7 @@ function discardedPartOf(
   return [{ ...period, from: { atUnixMs, revision: shared.revision }, isDiscarded: true }];
 }
 
-/** A restore of these moments has to cross the start of an unverified piece, because no backup lies in between. */
+/** The ranges whose restore must cross the start of an unverified segment, because no backup lies in between. */
 function unverifiedIn(
   row: readonly FoundSegment[],
   { backups, whole }: { backups: readonly Base[]; whole: Span },

@@ -1,25 +1,25 @@
 /**
- * `synod-node replay` executes pieces of the log on a backup's snapshot, on the console's computer. The job is on its
+ * `synod-node replay` executes archived segments on a backup's snapshot, on the console's computer. The job is on its
  * standard input, because it may hold a secret key. It prints one line of JSON for each event, and the outcome last.
  */
 import * as z from 'zod';
 import { segmentNameSchema } from './segments.ts';
 import { salvagedSnapshotSchema } from '../cluster/salvage.ts';
 
-/** The moment to restore. */
+/** The point to restore to. */
 export const restoreTargetSchema = z.discriminatedUnion('kind', [
-  /** The last revision that is not after it, with the users, roles and leases of that time. */
+  /** The last revision that is not after this time, with the users, roles and leases of that time. */
   z.object({ kind: z.literal('time'), atUnixMs: z.number().int().min(0).max(8e15) }),
   /** Right after this revision was made. */
   z.object({ kind: z.literal('revision'), revision: z.number().int().min(1) }),
-  /** All that has reached the store. */
+  /** Everything that has reached the backup destination. */
   z.object({ kind: z.literal('latest') }),
 ]);
 export type RestoreTarget = z.infer<typeof restoreTargetSchema>;
 
 export const replayJobSchema = z.object({
   snapshot: z.string(),
-  /** Each file has the named pieces, as formats/file-stream.ts says. */
+  /** Each file contains the named segments, in the format of formats/file-stream.ts. */
   files: z.array(z.object({ path: z.string(), names: z.array(segmentNameSchema) })),
   /** The text of age's file of secret keys. */
   identity: z.string(),
@@ -40,7 +40,7 @@ export const unusableFileSchema = z.discriminatedUnion('kind', [
 export type UnusableFile = z.infer<typeof unusableFileSchema>;
 
 export const replayOutcomeSchema = z.discriminatedUnion('kind', [
-  /** `pieces`: how many it has checked. `revisionAtUnixMs` null: the revision's time is not recorded. */
+  /** `pieces`: the number of checked segments. `revisionAtUnixMs` null: the revision's time is not recorded. */
   salvagedSnapshotSchema.extend({
     kind: z.literal('reached'),
     pieces: z.number(),

@@ -1,6 +1,6 @@
 /**
- * The chosen log follows the backups to their store in *pieces*. A piece's name says all that a listing needs, so it has
- * no note. Pieces may overlap, and one without entries says that nothing was written until its time.
+ * The chosen log is archived to the backup destination in *segments*. A segment's name has all that a listing needs, so
+ * there is no metadata file. Segments may overlap. An empty segment records that nothing was written until its time.
  */
 import * as z from 'zod';
 import { generationIdSchema, parseGenerationId } from '../cluster/generation.ts';
@@ -11,9 +11,9 @@ export const archivedSegmentSchema = z.object({
   /** After a fork, the ID of the history (histories.ts). */
   generationId: generationIdSchema,
   firstSlot: whole.min(1),
-  /** `firstSlot - 1`: it has no entries. */
+  /** `firstSlot - 1`: the segment has no entries. */
   lastSlot: whole,
-  /** After `lastSlot`. */
+  /** The revision after `lastSlot` was applied. */
   revision: whole.min(1),
   /** Every write that was acknowledged before this time is at or below `lastSlot`. */
   untilUnixMs: whole.max(2.5e14),
@@ -34,7 +34,7 @@ export type LinkedSegment = ArchivedSegment & { readonly link?: SegmentChecksums
 export const isUnverifiedSegment = ({ link }: LinkedSegment) => link !== undefined && link.before === undefined;
 
 export interface NamedSegment extends ArchivedSegment {
-  /** Its path in the store, such as `c-k3x9q2ab.log/20261126T120030.000Z.g1.s1201-1340.r977.piece.age`. */
+  /** The path at the destination, such as `c-k3x9q2ab.log/20261126T120030.000Z.g1.s1201-1340.r977.piece.age`. */
   readonly name: string;
   readonly isEncrypted: boolean;
 }
@@ -44,12 +44,12 @@ const NAME =
 
 export const segmentNameSchema = z.string().regex(NAME);
 
-/** The folder in the store. It keeps the pieces out of the listing of backups. */
+/** The segments' folder at the destination, which keeps them out of the listing of backups. */
 export function segmentFolderOf(clusterId: string): string {
   return `${clusterId}.log`;
 }
 
-/** What the names of a cluster's pieces of that time begin with. So names sort by time. */
+/** The name prefix of a cluster's segments of the given time. It makes names sort by time. */
 export function segmentNamePrefix(clusterId: string, untilUnixMs: number): string {
   return `${segmentFolderOf(clusterId)}/${new Date(untilUnixMs).toISOString().replaceAll(/[-:]/g, '')}`;
 }
@@ -61,7 +61,7 @@ export function segmentName(segment: ArchivedSegment, { isEncrypted }: { readonl
   return `${segmentNamePrefix(clusterId, segment.untilUnixMs)}.${generation}.${content}.piece${isEncrypted ? '.age' : ''}`;
 }
 
-/** null: no node gives a piece this name. */
+/** null: this is not the name of an archived segment. */
 export function readSegmentName(name: string): NamedSegment | null {
   const [, clusterId, year, month, day, hour, minute, second, number, started, first, last, revision, age] =
     NAME.exec(name) ?? [];

@@ -12,7 +12,7 @@ export const backupChainSchema = z.object({
   end: logPointSchema,
   /** The member slot of the node that wrote the last file. */
   lastWriter: z.number().int(),
-  /** How its history began, unless that is the generation's first. */
+  /** The fork that began the chain's history. Missing for a generation's first history. */
   fork: historyForkSchema.optional(),
 });
 export type BackupChain = z.infer<typeof backupChainSchema>;
@@ -22,7 +22,7 @@ export const backupChainCheckSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('intact'),
     chain: backupChainSchema,
-    /** The ends of its last files. */
+    /** The ends of the chain's last files. */
     points: z.array(logPointSchema).default([]),
     /** The running checksums show that each segment continues the file before it. */
     isJoined: z.boolean().default(false),
@@ -75,9 +75,9 @@ export const verifierStateSchema = z.object({
   facts: factsSchema,
   name: z.string(),
   leads: z.boolean(),
-  /** It records running checksums with the files that it sends. Missing before 0.6.0. */
+  /** The node records running checksums with the files that it sends. Missing before 0.6.0. */
   recordsChecksums: z.boolean().optional(),
-  /** When its last check began, and what was wrong. */
+  /** When the node's last check began, and what was wrong. */
   checkedVersion: version,
   problem: problemSchema.nullable(),
 });
@@ -94,7 +94,7 @@ export const verificationReportSchema = z.object({
 });
 export type VerificationReport = z.infer<typeof verificationReportSchema>;
 
-/** The best reading that no later problem has put in doubt: that of a second host if there is one, and then the newest. */
+/** The best read that no later problem has put in doubt. Reads by a second host rank first, then the newest. */
 export function bestVerifiedRead(
   known: readonly Pick<VerificationReport, 'reading' | 'doubtedVersion'>[],
 ): VerifiedRead | null {
@@ -106,7 +106,7 @@ export function bestVerifiedRead(
 export const MOUNT_SHARE_ADVICE =
   'Mount the same network share at that path on every host, or choose S3. Then test the backups.';
 
-/** It names no host, so that every node that finds the problem reports it in the same words. */
+/** The text names no host, so that every node that finds the problem reports it in the same words. */
 export function describeLocalDiskRisk(directory: string): string {
   return `${directory} is on a host's own disk, so the backups would be lost with that host.`;
 }

@@ -1,4 +1,4 @@
-/** What the catalog says about a cause, whoever has found it. */
+/** The catalog's description of a cause, independent of which observer found it. */
 import type { Client } from '../../contract/clients/client-calls.ts';
 import type { ClientResource } from '../../contract/clients/resource-use.ts';
 import type { ProbePathState } from '../../contract/clients/probes.ts';
@@ -14,7 +14,7 @@ export type AdviceTargets = Readonly<Record<'nodes' | 'hosts' | 'ports', string>
 export const nodeRemedies = ['startNode', 'restartNode', 'replaceNode', 'moveNode', 'showLog', 'showHost'] as const;
 type View = 'showStatus' | 'showPlan' | 'showClients' | 'showAccess' | 'checkHosts';
 type ClusterChange = 'applyPlan' | 'healFaults' | 'unwatchPorts' | 'disarmAlarms';
-/** Those of the console's remedies that the catalog and the conditions recommend. */
+/** The console's remedies that the catalog and the conditions recommend. */
 export type RemedyKind = (typeof nodeRemedies)[number] | View | ClusterChange;
 export type ClientRemedy =
   | { readonly kind: 'limitClient' | 'unlimitClient' | 'revokeLeases'; readonly client: string; readonly rate?: number }
@@ -83,7 +83,7 @@ export interface CauseDescription<Name = string> {
   readonly title: string;
   /** At most six words for the title of an incident. `nodes`: "node-1", or "3 nodes". */
   readonly brief: (nodes: string) => string;
-  /** The exits and alarms that prove it, each with what follows the node's name. */
+  /** The exits and alarms that prove this cause, each with the phrase that follows the node's name. */
   readonly exits?: Readonly<Partial<Record<ExitReason, string>>>;
   readonly alarms?: Readonly<Partial<Record<AlarmKind, string>>>;
   /** If one of these causes is found at the same place and time, it is named instead. */

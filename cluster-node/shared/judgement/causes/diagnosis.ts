@@ -1,6 +1,6 @@
 /**
- * Turns signs into causes and advice. The status and the alerts find signs at one moment (judge.ts), and post-mortems
- * find them in flight records. Everything that follows from the signs is decided here.
+ * Turns signs into causes and advice. The status and the alerts find signs in the current state (judge.ts), and
+ * post-mortems find them in flight records. Everything that follows from the signs is decided here.
  */
 import { formatList } from '../../contract/common/wording.ts';
 import { causeCatalog, type CauseName } from './catalog.ts';
@@ -20,7 +20,7 @@ export interface NodeLocation {
 }
 
 export interface CauseSign<Node = NodeLocation> {
-  /** undefined: it is a symptom with several possible causes. */
+  /** undefined: the sign is a symptom with several possible causes. */
   readonly name: CauseName | undefined;
   /** Empty: no host is to blame, or it is unknown which. */
   readonly nodes: readonly Node[];

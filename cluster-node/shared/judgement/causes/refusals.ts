@@ -1,4 +1,4 @@
-/** The errors with which nodes turn clients away, each with its cause and the step that ends it. */
+/** The errors with which nodes refuse clients, each with its cause and the step that resolves it. */
 import type { CallOutcome, HandshakeRefusal } from '../../contract/clients/client-calls.ts';
 import type { CauseName } from './catalog.ts';
 import type { ClientDemand, RemedyKind, AdviceStep } from './description.ts';
@@ -14,7 +14,7 @@ export interface RefusalDescription {
   readonly step?: AdviceStep;
   /** Applies instead if the refused client floods the nodes. */
   readonly flood?: ClientDemand;
-  /** It also happens on a good day, so it counts only if one client meets it for some time. */
+  /** The error also occurs in normal operation, so it counts only if one client keeps getting it. */
   readonly isCommon?: true;
   readonly symptomOf?: readonly CauseName[];
 }
