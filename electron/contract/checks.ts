@@ -24,6 +24,9 @@ export const checkItemSchema = z.object({
 });
 export type CheckItem = z.infer<typeof checkItemSchema>;
 
+/** The name that is shown for a check. `check` itself is a released identifier in `--json` output. */
+export const checkTitle = (check: string) => (check === 'disk sync' ? 'sync latency' : check);
+
 /** Whether one host reaches another on a port that the cluster would use. */
 export const linkCheckResultSchema = z.object({
   fromHostId: z.string(),

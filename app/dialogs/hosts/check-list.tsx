@@ -1,7 +1,7 @@
 import { useMutation } from '@tanstack/react-query';
 import { Check, ChevronRight, CircleHelp, TriangleAlert, X } from 'lucide-react';
 import { useEffect, useState } from 'react';
-import type { CheckFix, CheckItem } from '../../../electron/contract/checks.ts';
+import { type CheckFix, type CheckItem, checkTitle } from '../../../electron/contract/checks.ts';
 import { useOperation } from '../../live/operations.ts';
 import { calls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
@@ -29,7 +29,7 @@ export function CheckList(props: { hostId: string; items: readonly CheckItem[]; 
               <Icon aria-hidden className={cn('mt-0.5 size-4', tone)} />
               <span className="sr-only">{item.verdict}: </span>
             </span>
-            <span className="font-medium">{item.check}</span>
+            <span className="font-medium">{checkTitle(item.check)}</span>
             <span className="min-w-0 text-dim">
               <span className="break-words">{item.found}</span>
               {item.nextStep !== null && <Prose className="block text-text" text={item.nextStep} />}

@@ -2,7 +2,7 @@
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useCallback, useState } from 'react';
 import { formatDuration, formatList, plural } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { CheckItem, LinkCheckResult } from '../../../electron/contract/checks.ts';
+import { type CheckItem, checkTitle, type LinkCheckResult } from '../../../electron/contract/checks.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { CheckList, verdictStyles } from '../../dialogs/hosts/check-list.tsx';
 import { useHosts } from '../../live/fleet.ts';
@@ -284,7 +284,7 @@ export function checkVerdict({ hosts, links }: Checked): { verdict: Verdict; hea
       return hosts.length === 1 ? '' : ` on ${names.length === hosts.length ? 'all hosts' : formatList(names)}`;
     };
     const ofHosts = [...Map.groupBy(new Set(hits.map(({ check }) => check)), where)].map(
-      ([on, checks]) => formatList(checks) + on,
+      ([on, checks]) => formatList(checks.map(checkTitle)) + on,
     );
     const { length } = links.filter(({ verdict }) => verdict === wanted);
     return [...ofHosts, ...(length > 0 ? [plural(length, 'connection')] : [])].join('; ');

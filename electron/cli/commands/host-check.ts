@@ -1,6 +1,6 @@
 /** Checks whether hosts are suitable for nodes, tests the connections between them, and fixes problems. */
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
-import type { CheckItem, LinkCheckResult } from '../../contract/checks.ts';
+import { type CheckItem, checkTitle, type LinkCheckResult } from '../../contract/checks.ts';
 import type { HostView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../rerun-command.ts';
@@ -109,7 +109,7 @@ function describe(
 /** `isBrief`: only counts the checks that passed. */
 function describeHost({ host, items }: CheckedHost, isBrief: boolean, ports: readonly string[]): OutputLines {
   const shown = isBrief ? items.filter((item) => item.verdict !== 'pass') : items;
-  const rows = shown.map((item) => [item.check, item.verdict, item.found, item.nextStep ?? '']);
+  const rows = shown.map((item) => [checkTitle(item.check), item.verdict, item.found, item.nextStep ?? '']);
   const fixes = shown
     .filter(({ fix }) => fix !== null)
     .map(({ check }) => `To fix it: ${commandLine(['host', 'check', host.name, ...ports, '--fix', check])}`);

@@ -49,7 +49,7 @@ const withRole = (role: MetricSignal['role'], rows: readonly Row[]) =>
 export const metricSignals = [
   ...withRole('source', [
     ['fsyncP50Ms', 'Sync latency', 'ms', 15, 'slowDisk'],
-    ['longestSyncMs', 'Longest disk sync', 'ms', 150, 'slowDisk'],
+    ['longestSyncMs', 'Worst sync latency', 'ms', 150, 'slowDisk'],
     ['cpuWaitRatio', 'Time waiting for a CPU', 'ratio', 0.15, 'cpuStarved'],
     ['stolenRatio', 'CPU steal time', 'ratio', 0.1, 'cpuStarved'],
     ['longestPauseMs', 'Longest process pause', 'ms', 100, 'paused', 'cpuStarved', 'clientsLoad'],
