@@ -225,7 +225,9 @@ function withJointAdvice(
   return reasons.map((one) => {
     if (!one.hasJointAdvice) return one;
     const { name, details } = one;
-    const alike = reasons.filter((other) => other.name === name && other.hasJointAdvice);
+    const alike = reasons.filter(
+      (other) => other.name === name && other.hasJointAdvice && other.details?.isDown === details?.isDown,
+    );
     const nodes = facts.nodes.filter((node) => alike.some((other) => other.nodes.includes(node)));
     return { ...one, advice: adviceOnDiagnosis({ name, nodes, details }, facts.nodes) };
   });

@@ -127,6 +127,17 @@ it('blames frozen nodes, and not the slight delay that was injected just before'
   expect(named('consequences')).toEqual([]);
 });
 
+it('names two frozen nodes in one step and in one line of the timeline', () => {
+  for (const slot of [2, 3]) freeze(slot);
+  const explanation = explainIncident(facts);
+  expect(findingsIn(explanation).todo).toMatchObject([
+    { nextStep: expect.stringContaining('on db2 and db3:'), remedies: [{ node: 'node-2' }, { node: 'node-3' }] },
+  ]);
+  expect(reportIn(explanation).timeline.filter(({ kind }) => kind === 'cause')).toMatchObject([
+    { text: 'node-2 and node-3 were frozen.' },
+  ]);
+});
+
 it('takes the pauses of one order as one fault', () => {
   for (const slot of [2, 3]) {
     inject({ kind: 'pause', faultId: `f-0000000${slot}`, nodeIds: [node(slot).nodeId] });

@@ -49,7 +49,7 @@ export interface IncidentCourse {
 export function timelineOf(facts: IndexedFacts, course: IncidentCourse, otherLines: number): Line[] {
   const { effect, reasons: all, consequences, exits, period } = course;
   const repeats = exits.filter((exit) => !all.some(({ fromUnixMs }) => fromUnixMs === exit.fromUnixMs));
-  const reasons = all.slice(0, MAX_REASONS);
+  const reasons = mergeSimultaneous(all).slice(0, MAX_REASONS);
   const [main = period] = reasons;
   const [whole = period] = episodesOf([period, main, ...repeats], Number.POSITIVE_INFINITY);
   // A sample is dated by its beginning, which may be just before the cause.
@@ -94,6 +94,23 @@ export function timelineOf(facts: IndexedFacts, course: IncidentCourse, otherLin
   return [...needed, ...lesser.slice(0, Math.max(0, FILLED_LINES - needed.length))].sort(
     (a, b) => a.atUnixMs - b.atUnixMs,
   );
+}
+
+/** Merges a cause that began and ended on several nodes together: "node-2 and node-3 were frozen". */
+function mergeSimultaneous(reasons: readonly NamedCause[]): NamedCause[] {
+  const isAlike = (a: NamedCause, b: NamedCause) =>
+    a.subject !== undefined &&
+    b.subject !== undefined &&
+    a.text === b.text &&
+    a.remark === b.remark &&
+    Math.max(Math.abs(a.fromUnixMs - b.fromUnixMs), Math.abs(a.toUnixMs - b.toUnixMs)) <= SAMPLE_SKEW_MS;
+  const groups = Map.groupBy(reasons, (one) => reasons.find((other) => isAlike(one, other)) ?? one);
+  return Array.from(groups, ([first, group]) => {
+    if (group.length === 1 || first.subject === undefined) return group[0] ?? first;
+    const { plural } = first.subject;
+    const name = nodeNamesOf(group.flatMap(({ subject }) => subject ?? []));
+    return { ...first, nodes: group.flatMap(({ nodes }) => nodes), text: plural, subject: { name, plural } };
+  });
 }
 
 function onsetOf({ text, impact, again, ...period }: ClientEffect): Line {

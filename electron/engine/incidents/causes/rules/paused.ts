@@ -76,6 +76,7 @@ const frozen = ({ name }: NodeFacts) => ({
   text: 'was frozen',
   subject: { name, plural: 'were frozen' },
   symptomOf: SHORTAGES,
+  hasJointAdvice: true,
 });
 const busy = (node: NodeFacts) => ({
   text: 'was busy with one task',
