@@ -178,6 +178,7 @@ function LinkTargets({ cluster, form }: FormProps) {
           Inject…
         </Button>
       </div>
+      <GroupShortcuts {...{ cluster, form }} />
     </>
   );
 }
@@ -202,18 +203,47 @@ function NodeShortcuts({ cluster: { clusterId }, form, node: { nodeId, name } }:
   ));
 }
 
+const groupsOf = ({ nodes }: ClusterView) => [...labelTargets(nodes), 'minority', 'majority', 'all'];
+
+/** The same shortcuts for groups of nodes, if the fault can have several. */
+function GroupShortcuts({ cluster, form: { ttlMs } }: FormProps) {
+  const common = { clusterId: cluster.clusterId, clients: [], ttlMs };
+  return shortcuts
+    .filter(([kind]) => describeFault(kind).on !== 'node')
+    .map(([kind]) => (
+      <TargetButtons
+        key={kind}
+        {...{ cluster, kind }}
+        legend={faultTitle(kind)}
+        targets={groupsOf(cluster)}
+        actionOn={(target) => actionSchema.safeParse({ ...faultFields(kind, {}), ...common, ...target }).data ?? null}
+      />
+    ));
+}
+
 function NodeTargets({ cluster, form }: FormProps) {
   const { kind } = form.values;
   const { on } = describeFault(kind);
-  const groups = on === 'node' ? [] : [...labelTargets(cluster.nodes), 'minority', 'majority', 'all'];
+  const groups = on === 'node' ? [] : groupsOf(cluster);
   const targets = on === 'cluster' ? ['all'] : [...cluster.nodes.map(({ name }) => name), ...groups];
+  return <TargetButtons legend="Inject into" actionOn={form.actionOn} {...{ cluster, kind, targets }} />;
+}
+
+function TargetButtons(props: {
+  cluster: ClusterView;
+  kind: FaultKindName;
+  legend: string;
+  targets: readonly string[];
+  actionOn: FormProps['form']['actionOn'];
+}) {
+  const { cluster, kind, legend, targets, actionOn } = props;
   return (
     <fieldset className="flex flex-wrap gap-1.5">
-      <legend className="mb-1 font-medium text-dim">Inject into</legend>
+      <legend className="mb-1 font-medium text-dim">{legend}</legend>
       {targets.map((target) => {
         const found = findTargetsIn(cluster, target);
         const nodeIds = typeof found === 'string' ? null : found.map(({ nodeId }) => nodeId);
-        const action = nodeIds && form.actionOn({ nodeIds, nodeId: nodeIds[0] });
+        const action = nodeIds && actionOn({ nodeIds, nodeId: nodeIds[0] });
         return (
           <Button
             key={target}
