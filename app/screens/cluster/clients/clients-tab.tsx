@@ -243,9 +243,13 @@ function limitButtons({ clients = [] }: ClientTable, clusterId: string) {
   return { renderActions, keyOf: (row: number) => (clients[row] ? clientKey(clients[row]) : '') };
 }
 
-/** The operator's limits on clients, each with a button that removes it. */
-function ActiveLimits({ cluster: { clusterId, nodes } }: { cluster: ClusterView }) {
-  return activeLimitsIn(nodes.map(({ sample }) => sample?.serving)).map((limit) => (
+/** The operator's limits on clients, each with a button that removes it. Omits the one that the header offers to remove. */
+function ActiveLimits({ cluster: { clusterId, nodes, wayOut } }: { cluster: ClusterView }) {
+  const [advised] = wayOut?.remedies ?? [];
+  const limits = activeLimitsIn(nodes.map(({ sample }) => sample?.serving)).filter(
+    ({ client }) => advised?.kind !== 'unlimitClient' || advised.client !== client,
+  );
+  return limits.map((limit) => (
     <div key={limit.client} className="flex items-center justify-between gap-3 rounded-md bg-warnwash px-3.5 py-1.5">
       <p className="[overflow-wrap:anywhere]">{describeLimitEffect(limit)}</p>
       <Button
