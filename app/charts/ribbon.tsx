@@ -1,5 +1,6 @@
 import type { ReactNode } from 'react';
 import { isPresentIn, type MemberTenure } from '../../electron/contract/history.ts';
+import { periodMs } from '../../electron/shared/periods.ts';
 import type { ValuePeriod } from '../live/rows.ts';
 import { textColourOn } from '../ui/node-colour.ts';
 import { useShownRecording } from './chart-context.ts';
@@ -8,6 +9,9 @@ import { GapMarks, useGapText } from './gap-marks.tsx';
 import { stateAt } from './gaps.ts';
 import { TimelineLane } from './lane.tsx';
 import { positionOnAxis } from './time-axis.ts';
+
+/** No label fits in a smaller share of the axis. */
+const MIN_LABELLED_RATIO = 0.025;
 
 /** `colour` and `ink` are CSS colours. */
 export interface StateStyle {
@@ -60,7 +64,7 @@ export function StateRibbon<T>(props: {
                 minWidth: severity ? 4 : 1,
               }}
             >
-              <span className="px-1.5">{text}</span>
+              {periodMs(period) >= periodMs(axis) * MIN_LABELLED_RATIO && <span className="px-1.5">{text}</span>}
             </span>
           );
         })}

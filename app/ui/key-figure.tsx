@@ -7,6 +7,7 @@ import { TimeAgo, UnknownValue } from './figures.tsx';
 export function KeyFigureRow(props: {
   label?: string;
   isCurrent: boolean;
+  hasNotesBelow?: boolean;
   knownAtUnixMs?: number | null;
   children: ReactNode;
 }) {
@@ -17,6 +18,7 @@ export function KeyFigureRow(props: {
       className={cn(
         'flex flex-wrap gap-px overflow-hidden rounded-lg border border-line bg-line',
         !isCurrent && 'text-faint',
+        props.hasNotesBelow && '[&_dd]:flex-col',
       )}
     >
       {children}

@@ -84,6 +84,11 @@ const unitFormats: Readonly<Record<SignalChange['unit'], (value: number) => stri
   bytesPerSecond: (value) => `${formatBytes(value)}/s`,
 };
 
+/** "↑ 12/s". */
+export function summarizeSignalChange({ unit, before, during }: SignalChange): string {
+  return `${during > before ? '↑' : '↓'} ${unitFormats[unit](during)}`;
+}
+
 /** "from 0/s to 12/s (other nodes: 0.1/s)". */
 export function describeSignalChange({ unit, before, during, others, client }: SignalChange): string {
   const say = unitFormats[unit];

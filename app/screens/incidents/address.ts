@@ -7,9 +7,9 @@ import { urlWithQuery, useRoute, useRouteQuery } from '../../route/router.ts';
 
 export const comparisonOptions = [
   { value: 'none', label: 'Nothing', earlierByMs: 0 },
-  { value: '1h', label: 'Hour before', earlierByMs: HOUR_MS },
-  { value: '1d', label: 'Day before', earlierByMs: 24 * HOUR_MS },
-  { value: '7d', label: 'Week before', earlierByMs: 7 * 24 * HOUR_MS },
+  { value: '1h', label: '−1 h', earlierByMs: HOUR_MS },
+  { value: '1d', label: '−24 h', earlierByMs: 24 * HOUR_MS },
+  { value: '7d', label: '−7 d', earlierByMs: 7 * 24 * HOUR_MS },
 ] as const;
 
 export const listingTabs = [

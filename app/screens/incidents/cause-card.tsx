@@ -47,7 +47,7 @@ function Explained({ explanation, clusterId }: { explanation: IncidentExplanatio
     <div className="name grid gap-1.5 [overflow-wrap:anywhere]">
       <p data-testid="cause-sentence">
         {report && main ? `${capitalized(main.text)}.` : sentence}
-        {alike.length > 0 && main?.nodeIds.length === 1 && ` The same applies to ${plural(alike.length, 'more node')}.`}
+        {alike.length > 0 && main?.nodeIds.length === 1 && ` Also on ${plural(alike.length, 'more node')}.`}
         {more > 0 && ` See “Evidence” for ${plural(more, 'further cause')}.`}
       </p>
       {mainSteps.map((one) => (
@@ -167,7 +167,7 @@ function NextStep({ finding, clusterId }: { finding: CauseFinding; clusterId: st
   const others = remedies.filter(({ kind }) => kind !== 'showLog');
   return (
     <div className="flex flex-wrap items-center gap-x-2 gap-y-1" data-testid="cause-next-step">
-      <p className="mr-1">
+      <p className="w-full">
         <b className="font-medium">What to do:</b> <Prose text={nextStep} />
       </p>
       {cluster !== null && <RemedyButtons actions={[...remedyActionsOf(others, cluster), ...journals]} />}

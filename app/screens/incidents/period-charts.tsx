@@ -129,7 +129,7 @@ function Choices({
   const linkTo = useLinkAtTime();
   const host = members.find((member) => member.hostId === hostId);
   const subjects = new Map([
-    ['', 'Evidence only'],
+    ['', 'Evidence'],
     [clusterId, name],
     ...members.map((member) => [member.hostId, member.hostName] as const),
   ]);
@@ -153,13 +153,18 @@ function Choices({
               Explain the shown period
             </a>
           )}
-          <span className="ml-auto">Compare with</span>
-          <SegmentedControl
-            label="Compare with"
-            value={comparison.value}
-            options={comparisonOptions}
-            onChange={(value) => goToQuery({ compare: value === 'none' ? null : value })}
-          />
+          <div
+            className="ml-auto flex items-center gap-2 whitespace-nowrap"
+            title="Draws an earlier period as dashed lines"
+          >
+            Compare with
+            <SegmentedControl
+              label="Compare with"
+              value={comparison.value}
+              options={comparisonOptions}
+              onChange={(value) => goToQuery({ compare: value === 'none' ? null : value })}
+            />
+          </div>
         </>
       )}
     </div>

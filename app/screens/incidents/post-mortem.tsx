@@ -3,12 +3,14 @@ import type { SignalChange, IncidentExplanation, IncidentReport } from '../../..
 import type { Incident } from '../../../electron/contract/incidents.ts';
 import type { Failure } from '../../../electron/contract/model.ts';
 import {
+  capitalized,
   describeIncidentDuration,
   experienceColumns,
   postMortemMarkdown,
   describeSignalChange,
   NO_CHANGE_MESSAGE,
   reportIn,
+  summarizeSignalChange,
 } from '../../../electron/shared/post-mortem.ts';
 import { Sparkline } from '../../charts/sparkline.tsx';
 import { useDerivedFromNow } from '../../state/clock.ts';
@@ -22,6 +24,9 @@ import { Table } from '../../ui/table.tsx';
 import { formatClock, formatDay, formatTimestamp, formatZone } from '../../words/format.ts';
 import { selectTime } from './address.ts';
 import { CauseCard } from './cause-card.tsx';
+
+/** More figures fit in one row only with their notes below them. */
+const MAX_WIDE_FIGURES = 5;
 
 /** `timeZone`: that of the times in the explanation's sentences. */
 export function PostMortemView(props: {
@@ -54,7 +59,7 @@ export function PostMortemView(props: {
         />
       </div>
       {(incident !== undefined || figures.length > 0) && (
-        <KeyFigureRow label="Effect" isCurrent>
+        <KeyFigureRow label="Effect" isCurrent hasNotesBelow={figures.length + (incident ? 1 : 0) > MAX_WIDE_FIGURES}>
           {incident && (
             <KeyFigure
               term="Duration"
@@ -121,7 +126,7 @@ function ChangesCard({ changes }: { changes: readonly SignalChange[] }) {
   return (
     <Card
       title="What changed"
-      help="The signals that moved most. They are evidence, not causes. Dashed lines show the other nodes."
+      help="The signals that moved most. They are evidence, not causes. Dashed lines show the other nodes. Point at a chart for its baseline."
       testId="changes"
     >
       {changes.length === 0 && <p className="text-dim">{NO_CHANGE_MESSAGE}</p>}
@@ -129,14 +134,19 @@ function ChangesCard({ changes }: { changes: readonly SignalChange[] }) {
         {changes.map((change) => (
           <li
             key={change.signal}
-            title={`${formatTimestamp(change.chart.fromUnixMs)} to ${formatTimestamp(change.chart.toUnixMs)}`}
+            title={`${capitalized(describeSignalChange(change))}\n${formatTimestamp(change.chart.fromUnixMs)} to ${formatTimestamp(change.chart.toUnixMs)}`}
             className="row-span-3 grid min-w-0 grid-rows-subgrid [overflow-wrap:anywhere]"
           >
-            <b className="font-medium">
-              {change.label} on {change.node}
-            </b>
-            <p className="mb-1 text-xs text-dim">{describeSignalChange(change)}</p>
-            <Sparkline label={change.label} values={change.chart.values} comparison={change.chart.others} />
+            <b className="font-medium">{change.label}</b>
+            <p className="mb-1 text-xs text-dim">
+              {change.node} <span className="whitespace-nowrap text-text">{summarizeSignalChange(change)}</span>
+              {change.client && `, mostly ${change.client}`}
+            </p>
+            <Sparkline
+              label={`${change.label} ${describeSignalChange(change)}`}
+              values={change.chart.values}
+              comparison={change.chart.others}
+            />
           </li>
         ))}
       </ol>

@@ -195,7 +195,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await page.getByLabel('Note', { exact: true }).fill(NOTE);
     await screen.button('Add note').click();
     await screen.shown(page.getByLabel('List of events'), new RegExp(NOTE));
-    await page.getByLabel('Compare with').getByRole('button', { name: 'Hour before' }).click();
+    await page.getByLabel('Compare with').getByRole('button', { name: '−1 h' }).click();
     await screen.shown(screen.at('charts'), /was unknown/);
     await page.getByLabel('Charts of').getByRole('button', { name: 'host-2' }).click();
     for (const name of ['Go to host-2', 'Explain this period', `Go to ${cluster.name}`]) await link(name).click();
