@@ -136,7 +136,7 @@ function HostFigures({ host, health, details }: Parameters<typeof OverviewTab>[0
             </KeyFigure>
           )),
       )}
-      <KeyFigure term="Load" note={`on ${plural(sample?.cpuCount ?? 0, 'CPU')}`}>
+      <KeyFigure term="Load" note={sample?.cpuCount ? `on ${plural(sample.cpuCount, 'CPU')}` : ''}>
         {load1?.toFixed(1) ?? null}
       </KeyFigure>
       <KeyFigure term="Total memory">{memoryTotalBytes === null ? null : formatBytes(memoryTotalBytes)}</KeyFigure>
