@@ -18,18 +18,18 @@ export function leaderSeriesKeys(subject: string): readonly [leader: string, bal
     : [`${subject}/leader`, `${subject}/ballot`];
 }
 
-/** The same ballot before and after a gap is one reign. A single node may have been down meanwhile. */
+/** The same ballot before and after a gap is one term. A single node may have been down meanwhile. */
 export function leaderTermsIn(rows: readonly SampleRow[], subject: string): ValuePeriod<LeaderTerm>[] {
   const [leaders, ballots] = leaderSeriesKeys(subject);
   let last: LeaderTerm | null = null;
-  const reignAt = (row: SampleRow) => {
+  const termAt = (row: SampleRow) => {
     const leader = seriesValueAt(row, leaders);
     if (leader === null) return null;
     const ballot = leader === 0 ? null : seriesValueAt(row, ballots);
     if (last?.leader !== leader || last.ballot !== ballot) last = { leader, ballot };
     return last;
   };
-  return statePeriodsIn(rows, reignAt, ({ ballot }) => ballot !== null && !isNode(subject));
+  return statePeriodsIn(rows, termAt, ({ ballot }) => ballot !== null && !isNode(subject));
 }
 
 export function availabilityPeriodsIn(rows: readonly SampleRow[], clusterId: string) {

@@ -97,7 +97,7 @@ export const TimeBar = memo(function TimeBar(props: {
           <Pause aria-hidden className="size-3.5" /> Pause
         </Button>
       ) : (
-        <Standing choice={choice} onResume={inquiry === null ? () => go(lastLatest.get()) : null} />
+        <PausedPeriod choice={choice} onResume={inquiry === null ? () => go(lastLatest.get()) : null} />
       )}
       {choice.kind === 'fixed' && clusterId !== null && inquiry === null && (
         <a className="text-xs text-accent underline" href={linkTo({ screen: 'incidents', clusterId })}>
@@ -109,7 +109,13 @@ export const TimeBar = memo(function TimeBar(props: {
   );
 });
 
-function Standing({ choice, onResume }: { choice: PeriodChoice & { kind: 'fixed' }; onResume: (() => void) | null }) {
+function PausedPeriod({
+  choice,
+  onResume,
+}: {
+  choice: PeriodChoice & { kind: 'fixed' };
+  onResume: (() => void) | null;
+}) {
   const now = useNow();
   const { fromUnixMs, toUnixMs } = choice;
   const query = useRouteQuery();

@@ -60,7 +60,7 @@ export function describeSymptomDuration(symptom: Symptom, nowUnixMs: number): st
   return endedAtUnixMs === null ? `for ${period}` : `ended after ${durationQualifier(symptom)}${period}`;
 }
 
-/** Keeps `incidents` current. Called once. */
+/** Keeps `incidentsStore` current. Called once. */
 export function watchIncidents(): void {
   let all: readonly Incident[] = [];
   const show = () => {
@@ -82,14 +82,14 @@ export function watchIncidents(): void {
       if (isNotifying())
         engine()
           .incidents.takeNews()
-          .then(tell, () => {});
+          .then(notifyIncidents, () => {});
     },
     whenItEnds: 'reopen',
   });
   watchEngine();
 }
 
-function tell(news: readonly Incident[]): void {
+function notifyIncidents(news: readonly Incident[]): void {
   for (const incident of news.slice(0, MAX_AT_ONCE)) {
     const { incidentId, level, title, text, endedAtUnixMs } = incident;
     // With the same tag, this silently replaces the notification that announced the start.
