@@ -1,7 +1,7 @@
 /**
- * The engine is the control plane of Synod and runs in plain Node. It owns one state folder, where it stores the wanted
- * fleet. It talks to the hosts over SSH and answers the contract's calls. The shells (desktop, serve, CLI) create an
- * engine and connect its router to their transport. Closing it leaves all nodes running.
+ * The engine is the control plane of Synod and runs in plain Node. It owns one state folder, where it stores the
+ * fleet's desired state. It talks to the hosts over SSH and answers the contract's calls. The shells (desktop, serve,
+ * CLI) create an engine and connect its router to their transport. Closing it leaves all nodes running.
  *
  * This file only creates the parts and connects them. Those that change clusters are in `control.ts`.
  */
@@ -76,7 +76,7 @@ export interface EngineOptions {
   readonly sshWorld?: Partial<SshConfigEnvironment>;
   /** Seconds until an operation lock on a host expires, unless it is renewed. Default: LOCK_TTL_SECONDS. */
   readonly lockSeconds?: number;
-  /** For tests: those of a new cluster whose order names none. */
+  /** For tests: the timeouts of a new cluster whose request specifies none. */
   readonly timeouts?: EngineEnvironment['timeouts'];
 }
 

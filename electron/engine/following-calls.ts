@@ -1,4 +1,4 @@
-/** Lets calls answer and plan from a current copy of the clusters that their input names. */
+/** Syncs the clusters that a call's input names, so that the call answers and plans from current records. */
 import { os } from '@orpc/server';
 import * as z from 'zod';
 import type { RecordSyncer } from './changes/adoption/follower.ts';

@@ -36,7 +36,7 @@ export async function sourceFromBackupOrOrder(
     makeSeed: () => Promise.reject(new Error('the seed of a begun generation is not made again')),
   };
   if (stage === 'begun') return ordered;
-  // Once it has served, another backup under the same name is a new order.
+  // Once the restored generation has served, another backup with the same name is a new request.
   return fromBackup(parts, cluster, file).catch((error: unknown) =>
     stage === 'served' ? ordered : Promise.reject(error),
   );
@@ -83,7 +83,7 @@ async function fromBackup(
   };
 }
 
-/** `revision`: it is the backup of a moment. */
+/** `revision`: set if the backup was built for a point-in-time restore. */
 function namesOf({ file, revision }: { file: string; revision?: number | undefined }, { name }: StoredCluster) {
   return revision === undefined
     ? { title: `Restore a backup into ${name}`, name: `the backup ${file}` }

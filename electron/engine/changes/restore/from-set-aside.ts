@@ -1,4 +1,4 @@
-/** The data of an earlier generation as the source of a restore. It is read from the hosts like that of a recovery. */
+/** The data of an earlier generation as the source of a restore. It is read from the hosts as in a recovery. */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { parseGenerationId } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import { formatDuration, formatList, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
@@ -25,7 +25,7 @@ export async function sourceFromSetAside(
   const found = all.generations.find((one) => (wanted === null ? one.hasServed : one.generation === wanted));
   if (found === undefined) throw nothingSetAside(cluster, all, wanted);
   const { generation, untilUnixMs, copies } = found;
-  // Making the seed reads the disks again, and tells why that fails.
+  // Errors are ignored here, because building the seed reads the disks again and reports them.
   const disks = await disksOf(parts, { ...found, cluster }, { signal: new AbortController().signal }).catch(() => []);
   const { unused } = oneSideOf(parts, { cluster, generation }, disks);
   const ageMs = untilUnixMs === null ? null : Math.max(0, parts.clock() - untilUnixMs);
@@ -84,7 +84,7 @@ export async function planOfSetAside(
   };
 }
 
-/** Throws FailureError `nothingSetAside` if the logs differ and no majority had taken a side. */
+/** Throws FailureError `nothingSetAside` if the logs diverge and no version has a majority. */
 function oneSideOf(
   parts: ClusterContext,
   { cluster, generation }: { cluster: StoredCluster; generation: number },
@@ -108,7 +108,7 @@ function oneSideOf(
 
 type Generation = SetAsideData['generations'][number];
 
-/** A write was acknowledged by a majority, so half of the disks have it. */
+/** An acknowledged write is on a majority of the disks, so any half of the disks includes it. */
 function doubtsAbout({ generation, copies }: Generation, { beginnings }: StoredCluster): string[] {
   const members = beginnings?.find((one) => one.generation === generation + 1)?.membersBefore ?? 0;
   if (!isMajority(members - copies.length, members)) return [];
@@ -128,7 +128,7 @@ async function disksOf(
       return [{ memberSlot: member.memberSlot, source, survey: await surveyFolder(parts, source, at) }];
     }),
   );
-  // A folder without a superblock names no generation. Its name then has to do.
+  // A folder without a superblock names no generation, so fall back on the folder's name.
   return disks
     .flat()
     .filter(
@@ -136,7 +136,7 @@ async function disksOf(
     );
 }
 
-/** Going back must not replace data that serves by damaged data. */
+/** Undoing a restore must not replace working data with damaged data. */
 function refuseGaps(
   plan: SalvagePlan<SurveyedDisk>,
   { cluster, generation }: { cluster: StoredCluster; generation: number },

@@ -1,4 +1,4 @@
-/** What speaks against a restore in place. Pure. */
+/** Finds the objections to an in-place restore. Pure. */
 import { isMajority } from '../../../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatList, formatBytesApart } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { renewalRemedy } from '../../../contract/certificates.ts';

@@ -25,7 +25,7 @@ export function restoreHandlers(parts: ProvisioningParts, restorePoints: PointIn
       return restorePreviewOf(order, (await planChange(parts, restoreChange, { order })).facts);
     }),
     run: os.run.handler(async ({ input: { confirmName, why, acceptDowngrade, ...order } }) => {
-      // A running change would otherwise be reported by its traces, such as data that is not set aside yet.
+      // Check first. Otherwise the error would name a running change's side effects, such as data not yet set aside.
       refuseConflict(parts.operations, { cluster: parts.store.cluster(order.clusterId) });
       const consent = order.consent && fromRestoreConsent(order.clusterId, order.consent);
       const operation = await beginChange(parts, restoreChange, { order, confirmName, why, consent, acceptDowngrade });

@@ -41,7 +41,7 @@ import type { ResolvedRestoreSource } from './source.ts';
 
 const READ = { ...CLUSTER_WIDE_STEP, step: 'Read the data to restore' };
 const FIND_HIGHEST = { ...CLUSTER_WIDE_STEP, step: 'Find the highest revision' };
-/** A damaged header may say anything. */
+/** An upper bound on plausible revisions, because a damaged header may contain any value. */
 const MAX_BELIEVED = 2 ** 51;
 
 export const restoreChange: Change<RestoreInput, RestoreFacts, ProvisioningParts> = {
@@ -156,7 +156,7 @@ function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted
   ]);
 }
 
-/** What the nodes of the interrupted restore have acknowledged since stays. */
+/** Resuming keeps the writes that the nodes have acknowledged since the restore was interrupted. */
 function continuing(facts: RestoreFacts) {
   const says = `Set the old data aside and start ${startedNodes(facts)} with ${facts.source.name}, on the hosts where this has not been done yet.`;
   const steps = [readRecordStep, ...continueGeneration(says), setLifecycleStep('provisioned')];
@@ -208,14 +208,14 @@ function outcomeOf(rollout: Rollout, source: ResolvedRestoreSource): string {
 
 interface Found {
   readonly revision: number;
-  /** Where it is known from. */
+  /** The source from which the revision is known. */
   readonly from: string;
 }
 
 /**
- * The highest revision that a cluster's clients can have seen, as far as anything tells. The bump covers what is missed
- * here: the writes until the nodes stop, or those in a log since its last snapshot.
- * Asks the running nodes, and the disks of the others.
+ * The highest revision that a cluster's clients can have seen, according to all evidence. The bump covers what is
+ * missed here: the writes until the nodes stop, or those in a log since its last snapshot. Asks the running nodes, and
+ * the disks of the others.
  */
 async function highestRevision(rollout: Rollout): Promise<Found> {
   const { parts, cluster } = rollout;

@@ -21,7 +21,7 @@ export async function saveSetAside(
   try {
     const to = join(folder, 'snapshot');
     const { slot, revision } = await writeSalvagedSnapshot(parts, { plan, to }, at);
-    // It is as old as its data, and must not pass for a fresh backup.
+    // The backup gets its data's timestamp, so that it is not mistaken for a fresh backup.
     const made = await writeBackup({ ...request, nowUnixMs: untilUnixMs ?? request.nowUnixMs }, async (writer) => {
       for await (const chunk of createReadStream(to, { highWaterMark: 1 << 20, signal: at.signal }))
         await writer.add(chunk as Buffer);

@@ -1,4 +1,4 @@
-/** Finds and deletes the data of earlier generations in the nodes' data folders. All that former members have is such data. */
+/** Finds and deletes the data of earlier generations in the nodes' data folders, including all former members' data. */
 import { SUPERSEDED_FILE } from '../../../../cluster-node/shared/contract/cluster/salvage.ts';
 import {
   type InstallMode,
@@ -52,7 +52,7 @@ ${config === null ? '' : listOwn(config)}
 export const removeSetAside: Script<{ place: InstallMode; dataDir: string; fence: LockFence }> = {
   name: 'deleteSetAside',
   effect: 'changes',
-  // Some file systems free large files slowly, and without the script's CPU.
+  // Some file systems delete large files slowly, while the script uses no CPU and so appears to hang.
   limits: { patienceMs: 600_000 },
   shell: ({ place, dataDir, fence }) => {
     const remove = `rm -rf -- ${shellQuote(`${dataDir}/${SET_ASIDE_PREFIX}`)}[1-9]*`;

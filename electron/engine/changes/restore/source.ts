@@ -9,17 +9,17 @@ import type { SeedFile } from '../install/plan/desired.ts';
 import type { RestoreCommand } from './consent.ts';
 
 export interface ResolvedRestoreSource {
-  /** The order that restores it. */
+  /** Builds the request that restores this source. */
   readonly command: (revisionBump: number) => RestoreCommand;
   readonly title: string;
   /** For the middle of a sentence: "the backup /tmp/orders.backup". */
   readonly name: string;
-  /** Sentences on what it is and how old. */
+  /** Describes the source and its age. */
   readonly about: string;
   readonly ageMs: number | null;
   readonly backup: BackupContent | null;
   readonly warnings: readonly Advice[];
-  /** null: they are not known without making the seed. */
+  /** null: the keys are unknown until the seed is built. */
   readonly keys: () => Promise<RestoredContent | null>;
   /** Writes the seed to `nextSeedPath`. Its revision is not raised yet. */
   readonly makeSeed: (

@@ -25,7 +25,7 @@ export interface ChangeRequest<Order> extends AcceptedRisks {
   readonly order: Order;
 }
 
-/** A change with its request. The runner only passes order and facts on, so it need not know their types. */
+/** A change with its request. The runner only passes the request and the facts on, so it need not know their types. */
 export interface ChangeJob {
   readonly change: Change<unknown, unknown, RunnerContext, StoredCluster | null>;
   readonly request: ChangeRequest<unknown>;
@@ -45,7 +45,7 @@ export async function planChange<Order, Facts, Context extends RunnerContext, Cl
   return { facts: facts as Facts, plan: withConflicts(parts, plan, job) };
 }
 
-/** Observes again if a conflicting operation has ended or a newer record was taken meanwhile, since the facts may be from before. */
+/** Observes again if a conflicting operation ended or a newer record was imported meanwhile: the facts may be stale. */
 export async function observeAndPlan(parts: ReadOnlyContext<RunnerContext>, { change, request }: ChangeJob) {
   for (;;) {
     const seen = new Map<string, RunningOperation>();
@@ -61,7 +61,7 @@ export async function observeAndPlan(parts: ReadOnlyContext<RunnerContext>, { ch
   }
 }
 
-/** Adds what is in the plan's way to its refusals: a running operation, an unfinished change, a record that this console cannot take. */
+/** Adds conflicts to the plan's refusals: a running operation, an unfinished change, or an unimportable record. */
 export function withConflicts(
   parts: ReadOnlyContext<RunnerContext>,
   plan: AnyPlanOutline,
@@ -72,7 +72,7 @@ export function withConflicts(
   // The other refusals may be about members that the cluster no longer has.
   if (behind !== null) return { ...plan, refusals: [behind] };
   const running = conflictOf(parts.operations, { ...plan, askedBy: request.askedBy });
-  // A change that still runs is stored like an unfinished one.
+  // A running change is stored in the same way as an unfinished change.
   const isJudged = running || plan.unfinished || cluster === null || !parts.store.getCluster(cluster.clusterId);
   const unfinished = isJudged ? null : blockingOrderAdvice(parts.nodes.status(cluster.clusterId), plan.kind);
   const conflicts = change.conflictsAsRefused
@@ -142,12 +142,12 @@ export function admitChange(parts: RunnerContext, plan: AnyPlanOutline, accepted
       nextStep: `Type ${confirms.name} to confirm.`,
     });
   plan.admit?.(parts);
-  // A consent to data says nothing of which nodes serve. The steps of a restore or recovery check it themselves.
+  // Consent to data loss does not cover which nodes serve. A restore's or recovery's steps check it themselves.
   if (given !== undefined || acceptOutage === undefined) return given?.data ? undefined : given;
   return { ...consentOf(status(), { outage: acceptOutage }), serving: consent?.serving ?? [] };
 }
 
-/** For `observe`: the failure of a check as a fact, which the plan lists among its refusals. null: it has passed. */
+/** For `observe`: returns a check's failure as a fact for the plan's refusals. null: the check passed. */
 export function catchRefusal(check: Promise<unknown>): Promise<FailureError | null> {
   return check.then(
     () => null,

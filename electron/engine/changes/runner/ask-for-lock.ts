@@ -4,8 +4,8 @@ import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 
 /**
- * Any member can ask for the maintenance lock. Tries those that work first, and among them `first`. The calls can be
- * repeated, so the next one also reads back a lost answer.
+ * Any member can request the maintenance lock. Tries working members first, beginning with `first`. The calls are
+ * idempotent, so the next call also recovers the result of a lost reply.
  */
 export async function requestMaintenanceLock(
   { cluster, members, working }: ClusterStatus,

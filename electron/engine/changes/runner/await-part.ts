@@ -2,7 +2,7 @@ import type { Operation } from '../../../contract/model.ts';
 import type { StepReport } from '../../state/operations/operations.ts';
 import { type RunnerContext, type StepContext } from './change.ts';
 
-/** Shows a part's progress in a row of the whole until it ends. It is stopped together with the whole. */
+/** Shows a sub-operation's progress in a row of its parent until it ends. Stopping the parent stops it too. */
 export async function awaitSubOperation(
   { parts: { operations }, run }: StepContext<RunnerContext, null>,
   { operationId }: Operation,

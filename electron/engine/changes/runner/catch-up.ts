@@ -1,4 +1,4 @@
-/** The one wait for a started node to catch up with the others. It lasts as long as the node makes progress. */
+/** Waits for a started node to catch up with its peers, for as long as it makes progress. All changes use this wait. */
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
 import { type ClusterStatus, hostNameOf } from '../../monitoring/status/cluster-status.ts';
@@ -10,9 +10,9 @@ import type { StepReport } from '../../state/operations/operations.ts';
 import { catchUpTargetSlot, isInSync, memberOf } from './follow.ts';
 import { waitWhileProgressing, describeNodeWork } from './progress-monitor.ts';
 
-/** The others go on meanwhile. After a longer round than this, the node must reach their new slot too. */
+/** Peers keep deciding slots meanwhile. If a round takes longer than this, the node must reach their new slot too. */
 const SHORT_ROUND_MS = 15_000;
-/** A node that is no closer after this many rounds will never be. */
+/** Give up on a node that has come no closer after this many rounds. */
 const ROUNDS_IN_VAIN = 3;
 
 export interface CatchUpTarget {
@@ -20,7 +20,7 @@ export interface CatchUpTarget {
   readonly nodeId: string;
   /** The slot to reach: `catchUpTargetSlot` before the node was started. */
   readonly head: number;
-  /** Its old process, whose samples do not count. */
+  /** The node's old process, whose samples do not count. */
   readonly exceptPid?: number | null;
   readonly signal: AbortSignal;
   readonly report?: StepReport;

@@ -1,7 +1,7 @@
 /**
- * Everything that changes a cluster is a `Change`: `observe` reads facts, and the pure `plan` turns order and facts into
- * a `ChangePlan`. A preview shows that plan, and the runner (`runner.ts`) carries it out. Steps check what is already done,
- * so the same order continues an interrupted change.
+ * Everything that changes a cluster is a `Change`: `observe` reads facts, and the pure `plan` turns request and facts
+ * into a `ChangePlan`. A preview shows that plan, and the runner (`runner.ts`) carries it out. Steps check what is
+ * already done, so repeating the request resumes an interrupted change.
  */
 import type { Logger } from 'pino';
 import { type Consent } from '../../../contract/consent.ts';
@@ -26,7 +26,7 @@ import type { PlannedStop } from './stop-obstacles.ts';
 export interface Change<Order, Facts, Context extends RunnerContext, Cluster = StoredCluster> {
   /** Unique among all changes: "restart". */
   readonly name: string;
-  /** The only input and output of a preview. Changes nothing on a host. Gets `work` once the operation runs. */
+  /** The only I/O that a preview performs. Changes nothing on a host. Receives `work` once the operation runs. */
   observe(
     parts: ReadOnlyContext<Context>,
     order: Order,
@@ -34,9 +34,9 @@ export interface Change<Order, Facts, Context extends RunnerContext, Cluster = S
   ): Facts | Promise<Facts>;
   /** Pure. */
   plan(order: Order, facts: Facts): ChangePlan<Context, Cluster>;
-  /** The call returns at once, and the change is planned within its operation, which its refusals then end. */
+  /** The call returns immediately, and the change is planned inside its operation. Refusals then fail the operation. */
   readonly planLater?: {
-    /** What the call is admitted by, with the steps that come before `observe`. The call waits for it. */
+    /** The preliminary plan for admitting the call, with the steps that precede `observe`. The call waits for it. */
     outline(
       parts: ReadOnlyContext<Context>,
       order: Order,
@@ -63,21 +63,21 @@ export interface ChangePlan<Context extends RunnerContext, Cluster = StoredClust
   readonly cluster: Cluster;
   /** The node that is changed. */
   readonly nodeId?: string | null;
-  /** What differs in the audit log and on the hosts. `plan` is the hash of the approved plan. */
+  /** Overrides for the audit log and the record on the hosts. `plan` is the hash of the approved plan. */
   readonly audit?: { readonly kind?: string; readonly title?: string; readonly plan?: string | null };
-  /** The call fails with the first if that is a FailureError, and otherwise with all of them as `refused`. */
+  /** The call fails with the first refusal if that is a FailureError, and otherwise with all refusals as `refused`. */
   readonly refusals?: readonly (Advice | FailureError)[];
   readonly warnings?: readonly Advice[];
-  /** What the operator accepts with this plan. The call fails if that is worse than the consent that came with it. */
+  /** The risks that this plan needs consent for. The call fails if they exceed the consent that the caller sent. */
   readonly consent?: Consent | undefined;
-  /** It installs an earlier release than the cluster has. The call fails unless it accepts that. */
+  /** The plan installs an earlier release than the cluster has. The call fails unless the caller accepts that. */
   readonly downgrade?: Downgrade | undefined;
-  /** Data is deleted or replaced, so `name` must be typed. `refusal` says why, if it was not. */
+  /** Data is deleted or replaced, so the operator must type `name`. `refusal` is the message if they did not. */
   readonly confirms?: { readonly name: string; readonly refusal: string } | null;
   readonly touches?: ConflictScope | undefined;
   /**
-   * Missing: an unfinished restore, recovery or destruction refuses the plan. `judged`: the plan has judged that itself.
-   * `ends`: like `judged`, and its success finishes the restore or recovery.
+   * Default: the plan is refused during an unfinished restore, recovery or destruction. `judged`: the plan has checked
+   * that itself. `ends`: like `judged`, and the plan's success finishes the restore or recovery.
    */
   readonly unfinished?: 'judged' | 'ends' | undefined;
   /** What to store for an interruption. Missing: an interruption leaves nothing to continue. */
@@ -98,7 +98,7 @@ export interface ChangePlan<Context extends RunnerContext, Cluster = StoredClust
 
 /** What the runner stores after each step, until the change has succeeded. */
 interface Resume extends Partial<Pick<UnfinishedChange, 'order' | 'skipsDone' | 'done' | 'progress'>> {
-  /** For a change of hosts: a digest of its order. Missing: the cluster's id. */
+  /** For a change of hosts: a digest of its request. Default: the cluster's id. */
   readonly key?: string;
 }
 
@@ -115,24 +115,26 @@ export interface ChangeStep<Given> {
   /** Names no host or node, so that the step can be recognised in logs and simulations. */
   readonly title: string;
   readonly risk: Risk;
-  /** Its lines in the preview. */
+  /** The step's lines in the preview. */
   readonly says?: string | readonly string[];
-  /** Likewise, for a preview that lists them by host. */
+  /** Like `says`, for a preview that lists its lines by host. */
   readonly saysOnHosts?: readonly { readonly host: string; readonly what: string }[];
   /**
-   * An earlier run has done it, so the preview leaves it out. It still runs, and checks that itself. `ifStored`: the
-   * facts do not tell, so the stored progress decides.
+   * An earlier run completed the step, so the preview omits it. The step still runs, and checks for itself. `ifStored`:
+   * the facts are inconclusive, so the stored progress decides.
    */
   readonly isDone?: boolean | 'ifStored';
-  /** Its rows in the operation. They are announced before the first step, and `run` fills them. */
+  /** The step's progress rows in the operation. They are announced before the first step, and `run` fills them. */
   readonly rows?: readonly StepName[];
-  /** It stops this node first. The runner holds that to the consent and takes the nodes' lock (`stop-voter.ts`). */
+  /** The step stops this node first. The runner checks the consent and takes the maintenance lock (`stop-voter.ts`). */
   readonly stops?: Pick<PlannedStop, 'nodeId' | 'verb'>;
   /** The state after this step, as a sentence. Later failures report the last of these. */
   readonly done?: string | (() => string);
-  /** Asked right before the step. Missing: always. */
+  /** Evaluated right before the step. Default: the step always applies. */
   readonly applies?: (work: Given) => boolean;
-  /** For a consent that names more than stops, such as a loss. Throws FailureError `consentOutdatedError`. */
+  /**
+   * Checks a consent that covers more than node stops, such as data loss. Throws FailureError `consentOutdatedError`.
+   */
   readonly checkConsent?: (work: Given) => unknown;
   /** An error ends the change. */
   readonly run: (work: Given) => unknown;
@@ -141,7 +143,7 @@ export interface ChangeStep<Given> {
 /** A step returns this if nobody can tell how it has ended. No step follows, and the next run repeats it. */
 export const UNKNOWN_OUTCOME = Symbol('unknown');
 
-/** A value that one step finds for later ones. Reading it earlier throws Error. */
+/** A value that one step computes for later steps. Reading it before it is set throws Error. */
 export function sharedStepValue<T>(): [get: () => T, set: (value: T) => void] {
   let found: { value: T } | undefined;
   const get = () => {
@@ -151,7 +153,7 @@ export function sharedStepValue<T>(): [get: () => T, set: (value: T) => void] {
   return [get, (value) => void (found = { value })];
 }
 
-/** What the operator has sent with the order. */
+/** What the operator has sent with the request. */
 export interface AcceptedRisks {
   /** The consent that came with the preview. */
   readonly consent?: Consent | undefined;
@@ -160,7 +162,7 @@ export interface AcceptedRisks {
   readonly acceptDowngrade?: Downgrade | undefined;
   readonly confirmName?: string | null;
   readonly why?: string | null;
-  /** The running operation that asks for the change. It is no conflict. */
+  /** The running operation that asks for the change. It does not count as a conflict. */
   readonly askedBy?: string | undefined;
   /** That operation's lock, if the change is a part of it. */
   readonly outer?: OuterLock | undefined;
@@ -172,7 +174,7 @@ export interface StepContext<Context extends RunnerContext, Cluster = StoredClus
   /** The cluster as it was planned. */
   readonly cluster: Cluster;
   readonly claim: Cluster extends null ? ClusterLock : ReturnType<Context['newClaim']>;
-  /** In a request to `beginChange`, it makes that change a part of this one. All parts must be of one cluster. */
+  /** Pass this to `beginChange` to make the new change a part of this change. All parts must be on one cluster. */
   readonly asPart: Pick<AcceptedRisks, 'askedBy' | 'outer' | 'why'>;
   readonly acceptDowngrade?: AcceptedRisks['acceptDowngrade'];
   /** Its signal also aborts when the lock is lost. */
@@ -180,14 +182,14 @@ export interface StepContext<Context extends RunnerContext, Cluster = StoredClus
   readonly log: CommandLog;
   /** Adds to the stored `done`, for a part of a step. */
   readonly noteDone?: (key: string) => void;
-  /** Missing: the call came without one, and said nothing about outages. */
+  /** Omitted if the call included no consent and said nothing about outages. */
   readonly consent?: Consent | undefined;
 }
 
 /**
- * `majority`: the lock of a majority of the members' hosts. `reachable`: only of those that answer, to destroy a
- * cluster. `nodeIds`: of the hosts of all these nodes, and asks no other, because the majority is lost. `some`: of at
- * least one, for repairs that cannot wait for a majority.
+ * Which hosts must be locked. `majority`: most members' hosts. `reachable`: the hosts that answer, to destroy a
+ * cluster. `nodeIds`: the hosts of exactly these nodes, because the majority is lost. `some`: at least one host, for
+ * repairs that cannot wait for a majority.
  */
 export type LockRequirement = 'majority' | 'some' | 'reachable' | { readonly nodeIds: readonly string[] };
 
@@ -196,9 +198,9 @@ export interface ClaimRequest {
   readonly kind: string;
   readonly title: string;
   readonly needs: LockRequirement;
-  /** Its success finishes the cluster's stored order. */
+  /** The operation's success completes the cluster's stored restore or recovery. */
   readonly endsOrder?: boolean;
-  /** What the runner stores until it has succeeded. Missing: nothing. */
+  /** What the runner stores until the change has succeeded. Default: nothing. */
   readonly change?: Pick<UnfinishedChange, 'kind' | 'title' | 'order' | 'skipsDone'> | undefined;
 }
 
@@ -212,7 +214,7 @@ export interface ClusterLock {
   fail(reason: string, isStopped: boolean): Promise<void>;
 }
 
-/** The lock of a sequence of changes. Each of them takes it as far as it needs, and none releases it. */
+/** The lock shared by a sequence of changes. Each change extends it to the hosts it needs, and none releases it. */
 export interface OuterLock {
   /** Never throws. */
   release(): Promise<void>;

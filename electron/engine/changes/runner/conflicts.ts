@@ -1,4 +1,6 @@
-/** The one answer to "is something else changing this cluster?". Commands share the engine, so ask right before the change. */
+/**
+ * Decides whether another operation is changing a cluster. Commands share the engine, so check right before a change.
+ */
 import type { Operation } from '../../../contract/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, asNextStep } from '../../state/failures/pure/advice.ts';
@@ -13,7 +15,7 @@ import type { StoredCluster } from '../../state/store/records.ts';
 
 /** A change conflicts with each running operation that changes something which it needs. */
 export interface ConflictScope extends Pick<OperationSpec, 'changes' | 'reserves'> {
-  /** Missing: it needs the whole cluster, so every operation there is a conflict. */
+  /** Default: the change needs the whole cluster, so it conflicts with every operation on that cluster. */
   readonly needs?: readonly ClusterPart[];
   /** Operations that have reserved this host count as being on the cluster. */
   readonly hostId?: string | undefined;
@@ -25,7 +27,7 @@ export const REPLACES_DATA: ConflictScope = { changes: [...ALL_BUT_DATA, 'data']
 export interface ConflictCandidate {
   readonly cluster: (Pick<StoredCluster, 'clusterId' | 'name'> & Partial<Pick<StoredCluster, 'origin'>>) | null;
   readonly touches?: ConflictScope | undefined;
-  /** The operation that asks. Neither it nor the one that it is a part of is a conflict. */
+  /** The calling operation. Neither it nor its parent operation counts as a conflict. */
   readonly askedBy?: string | undefined;
 }
 
@@ -40,7 +42,7 @@ export function isConflict({ cluster, touches = {}, askedBy }: ConflictCandidate
   return (sharesPlace || endsLab) && other.operationId !== askedBy && (needs?.some(isChanged) ?? true);
 }
 
-/** The oldest running operation that is in the way. */
+/** The oldest running operation that conflicts with this scope. */
 export function conflictOf(
   operations: Pick<OperationManager, 'running'>,
   claimant: ConflictCandidate,
@@ -74,7 +76,7 @@ export function busyError({ title }: Operation, cluster: ConflictCandidate['clus
   });
 }
 
-/** `unfinished`: what is in the way, with the ways on. Throws FailureError `unfinishedChangeError` unless it is null. */
+/** `unfinished`: the blocking change and its remedies. Throws FailureError `unfinishedChangeError` unless null. */
 export function refuseIfUnfinished(unfinished: Advice | null): void {
   if (unfinished !== null) throw unfinishedChangeError(unfinished);
 }

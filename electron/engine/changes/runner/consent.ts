@@ -1,4 +1,4 @@
-/** Makes the consent that goes with a preview, and says where one no longer holds. Pure. */
+/** Builds the consent that goes with a preview, and explains why a consent no longer holds. Pure. */
 import { describeLimit } from '../../../../cluster-node/shared/contract/clients/client-limits.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type Consent } from '../../../contract/consent.ts';
@@ -20,7 +20,7 @@ export function consentOf(
   };
 }
 
-/** With one or two voters, writes stop whichever of them does. */
+/** With one or two voters, stopping any voter stops writes. */
 export function needsEveryVoter({ voters, quorumSize }: ClusterStatus): boolean {
   return voters.length - 1 < quorumSize;
 }
@@ -30,7 +30,7 @@ export function currentConsent(status: ClusterStatus): Consent {
   return consentOf(status, { outage: false, serving: status.working });
 }
 
-/** One sentence for each difference that makes it another cluster than the one that was shown. */
+/** One sentence for each change to the cluster's identity since the preview. */
 export function clusterIdentityChanges(given: Consent, status: ClusterStatus): string[] {
   const { generation, members } = currentConsent(status);
   const { name } = status.cluster;

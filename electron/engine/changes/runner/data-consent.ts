@@ -2,7 +2,7 @@ import type { Consent } from '../../../contract/consent.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../state/failures/pure/advice.ts';
 
-/** What is worse now than was accepted, or makes a recovery needless. null: nothing. `hostOf` names one of `away`. */
+/** Describes what is now worse than accepted, or makes a recovery unnecessary; else null. `hostOf` names a host. */
 export function dataChangedSince(
   given: Consent,
   found: Consent,

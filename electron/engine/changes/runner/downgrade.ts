@@ -1,4 +1,4 @@
-/** A console has only its own release to install. These are its answers to a cluster that runs a later one. Pure. */
+/** A console can install only its own release. These checks handle a cluster that runs a later release. Pure. */
 import { type Downgrade, describeDowngrade, downgradeTo } from '../../../contract/downgrade.ts';
 import { FailureError, type FailureFacts } from '../../state/failures/failure.ts';
 import { type Advice, failureAsAdvice } from '../../state/failures/pure/advice.ts';

@@ -18,7 +18,7 @@ export function stepResultOf(outcome: ChangeOutcome): StepResult & { detail: str
     : { state: 'unknown', detail: outcome.outcome };
 }
 
-/** Unknown if one of them is. */
+/** The combined outcome is unknown if any outcome is unknown. */
 export function joinOutcomes(outcomes: readonly ChangeOutcome[]): ChangeOutcome {
   const outcome = outcomes.map((one) => (typeof one === 'string' ? one : one.outcome)).join(' ');
   return outcomes.every((one) => typeof one === 'string') ? outcome : { state: 'unknown', outcome };
@@ -27,7 +27,7 @@ export function joinOutcomes(outcomes: readonly ChangeOutcome[]): ChangeOutcome 
 /** Adds to a failure what was already done and how to go on, if both are known. */
 export function withPartialProgress(error: unknown, done: string | undefined, nextAction: Advice | null): unknown {
   if (done === undefined || nextAction === null) return error;
-  // An abort stays one, because then the operation ends as unknown.
+  // An abort must remain an abort, so that the operation ends as unknown.
   if (isAbort(error))
     return Object.assign(new Error(done, { cause: error }), {
       name: 'AbortError',

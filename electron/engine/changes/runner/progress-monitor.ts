@@ -27,7 +27,7 @@ const doing: Record<NodeWorkProgress['kind'], string> = {
 export interface ProgressTarget {
   /** Default: all members. */
   readonly nodeId?: string;
-  /** Decided and applied slots are progress up to this one. Default: the highest at the beginning. */
+  /** Decided and applied slots count as progress up to this slot. Default: the highest slot at the start. */
   readonly head?: number;
   readonly report?: StepReport | undefined;
 }
@@ -40,7 +40,7 @@ export function waitWhileProgressing<T>(
 ) {
   let last = port.status(wait.clusterId);
   const watch = new ProgressMonitor(last, wait);
-  // Without observations, the last one must not stretch the wait.
+  // If observations stop arriving, the last observation must not keep extending the wait.
   let heardAtMs = performance.now();
   const isSlow = () => watch.isSlow && performance.now() - heardAtMs < timeoutsMs.reports;
   return waitForStatus(port, { ...wait, isSlow, hasProgressed: () => watch.hasProgressed(last) }, (status) => {
@@ -50,11 +50,11 @@ export function waitWhileProgressing<T>(
 }
 
 export class ProgressMonitor {
-  /** A node is at work but cannot tell how far it is: it only computes, or its release reports no progress. */
+  /** A node is working but reports no progress: it only uses CPU, or its release has no progress reports. */
   isSlow = false;
   readonly #watched: ProgressTarget;
   readonly #head: number;
-  /** The highest figure of each piece of work. A node that crashes and begins again does not pass it. */
+  /** The highest progress seen for each task. A node that crashes and starts over does not exceed it. */
   readonly #marks = new Map<string, number>();
   #computedAtUnixMs = -Infinity;
   readonly #snapshots = new Set<number>();
@@ -134,7 +134,7 @@ export class ProgressMonitor {
   }
 }
 
-/** Continues a sentence that begins with the node. null: it is not known to do long work. */
+/** Describes the node's long-running work, as a predicate to follow its name. null: no such work is known. */
 export function describeNodeWork(member: MemberStatus): string | null {
   if (isOlderAtWork(member)) return 'runs an earlier release, which reports no progress, so it gets more time';
   const work = workOf(member);

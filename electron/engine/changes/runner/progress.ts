@@ -1,5 +1,6 @@
 /**
- * Stores the order, the consent and the progress of a change, so that the status names it and the same order continues it.
+ * Stores the request, the consent and the progress of a change, so that the status names it and repeating the request
+ * resumes it.
  *
  * A cluster has an entry for each kind of change, and for each host that is receiving a node, because a CA rotation can
  * be paused for days while a node is replaced.
@@ -47,7 +48,7 @@ export function withoutDoneSteps({ store, nodes }: ReadOnlyContext<RunnerContext
   };
 }
 
-/** Call `begin` before the first change, and `note` with each step after it, or with the key of a part of one. */
+/** Call `begin` before the first change, and `note` after each step, with the step or the key of a sub-step. */
 export function trackProgress({ parts: { store, clock }, consent: given }: AnyStepContext, plan: AnyPlanOutline) {
   const consent = given ?? plan.consent;
   const { kind, title, steps, resume: { order, skipsDone = false, progress, done: before = [] } = {} } = plan;
@@ -94,7 +95,7 @@ function putChange(
   store.putUnfinishedChanges(key, change ? [change, ...others] : others);
 }
 
-/** After the change has succeeded, and the hosts have that on record. New data ends all earlier changes. */
+/** Call after the hosts have recorded the change's success. Replacing the data also ends all earlier changes. */
 export function markChangeFinished(store: FleetStore, plan: AnyPlanOutline): void {
   const { cluster, unfinished } = plan;
   putChange(store, plan, null);

@@ -3,7 +3,7 @@ import { consentOf, refuseOutdatedConsent } from './consent.ts';
 import { trackProgress } from './progress.ts';
 import { stopVoter } from './stop-voter.ts';
 
-/** The one loop over steps. The simulated fleet kills consoles by its log. */
+/** The loop that runs every change's steps. The simulated fleet uses its log to decide when to kill a console. */
 export async function runSteps(
   given: AnyStepContext,
   { name, plan }: { name: string; plan: AnyPlanOutline },

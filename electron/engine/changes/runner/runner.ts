@@ -63,7 +63,7 @@ export async function runChange<Order, Facts, Context extends RunnerContext>(
   return underLock({ parts, run, consent: admitChange(parts, withConflicts(parts, plan, job), request) }, job, plan);
 }
 
-/** Runs a change as a step of another one, which has the lock and keeps other changes out. */
+/** Runs a change as a step of another change, which holds the lock and excludes other changes. */
 export async function runNested<Order, Facts, Context extends RunnerContext>(
   work: StepContext<Context>,
   change: Change<Order, Facts, Context>,
@@ -119,7 +119,7 @@ function underLock(
       const { detail } = stepResultOf(outcome);
       const stoppedPuts = checkPuts(detail);
       if (!stoppedPuts) await claim.succeed(detail).catch((error: unknown) => fail(work, planned.plan, { error }));
-      // Last of all: from here on, the same command is a new order.
+      // This must come last, because from here on the same command counts as a new request.
       if (typeof outcome === 'string') markChangeFinished(parts.store, planned.plan);
       if (stoppedPuts) throw stoppedPuts;
       return outcome;
@@ -168,7 +168,7 @@ function checkPutsAfterChange({ store, nodes }: RunnerContext, { kind, cluster, 
   if (!stored || touches?.changes?.includes('members') === false) return () => null;
   const { clusterId, name } = stored;
   const before = new Set(nodes.status(clusterId).members.map(isFull));
-  // Nodes that were not heard count as fit only if the change brings them other data or settings.
+  // Nodes without samples are assumed to have had room only if the change gives them different data or settings.
   const mayFill = touches?.changes?.includes('data') || stored.lifecycle !== 'provisioned' || stored.lastApplied;
   // A restore brings its own data, so an earlier alarm does not excuse it.
   const hadRoom = kind === 'clusterRestore' || (!before.has(true) && (before.has(false) || mayFill));

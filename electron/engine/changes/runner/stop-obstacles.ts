@@ -1,4 +1,4 @@
-/** What the engine's own observations say against a planned stop of a node. Pure. */
+/** Finds obstacles to a planned node stop in the engine's own observations. Pure. */
 import type { Consent } from '../../../contract/consent.ts';
 import { lostHostAdvice } from '../../hosts/registry/host-in-use.ts';
 import { type ClusterStatus, hostNameOf, isServing, memberById } from '../../monitoring/status/cluster-status.ts';
@@ -25,12 +25,12 @@ export function canSpareNode(status: ClusterStatus, nodeId: string): boolean {
   return status.working.filter((slot) => slot !== memberSlot).length >= status.quorumSize;
 }
 
-/** True if the stop takes nothing from clients, who cannot write anyway. */
+/** True if clients cannot write anyway, so that the stop costs them nothing. */
 export function isDownAnyway(status: ClusterStatus): boolean {
   return status.leader === null || isServing(status) === false;
 }
 
-/** null: nothing speaks against it. */
+/** null: nothing prevents the stop. */
 export function obstacleToStop(stop: PlannedStop, status: ClusterStatus): FailureError | null {
   const { nodeId, consent } = stop;
   const other = clusterIdentityChanges(consent, status);
@@ -59,7 +59,7 @@ export function isStopDecided(stop: PlannedStop, status: ClusterStatus): boolean
   );
 }
 
-/** True if waiting cannot bring a quorum of working nodes: too few voters, but for `without`, run or will start by themselves. */
+/** True if waiting cannot produce a quorum: too few voters, excluding `without`, run or will start automatically. */
 export function staysWithoutQuorum(
   { members, voters, quorumSize }: ClusterStatus,
   { away = [], without }: Pick<PlannedStop, 'away'> & { without?: number } = {},

@@ -1,5 +1,5 @@
 /**
- * The one way of a planned stop, restart or kill: check the consent again, take the maintenance lock, stop, release the
+ * Every planned stop, restart or kill runs here: check the consent again, take the maintenance lock, stop, release the
  * lock. The engine's observations are always a little old, so the nodes have the last word: they grant the lock only
  * while the other voters are a quorum, and to one node at a time.
  */
@@ -28,7 +28,7 @@ import { waitWhileProgressing, ProgressMonitor } from './progress-monitor.ts';
 
 export type StopRequest = PlannedStop & { readonly signal: AbortSignal };
 
-/** Outlasts the lock of a console that was killed. */
+/** Longer than the lifetime of a maintenance lock that a killed console left behind. */
 const FREE_WITHIN_MS = STOP_LOCK_TTL_MS + 5000;
 const ASK_AGAIN_MS = 250;
 const LATE_ANSWERS = 3;
@@ -80,7 +80,7 @@ async function admit(port: NodePort, stop: StopRequest): Promise<string | undefi
       }),
     );
     if (result.kind === 'done') {
-      // A console that was suspended meanwhile may no longer have it.
+      // If the console was suspended meanwhile, the lock may already have expired.
       const isLate = port.clock() - askedAtUnixMs > STOP_LOCK_TTL_MS / 2 && !consent.outage;
       // A node in maintenance keeps its lock.
       if (!isLate) return result.isChanged ? result.turnId : undefined;
@@ -88,7 +88,7 @@ async function admit(port: NodePort, stop: StopRequest): Promise<string | undefi
       throw refusedByNodes(stop, status, { kind: 'noAnswer', reason: 'Their responses are too slow to rely on.' });
     }
     if (consent.outage) return undefined;
-    // With too few voters, another console may have just removed one.
+    // With too few voters, another console may have just removed a voter.
     if (result.kind === 'noAnswer' || result.kind === 'tooFewVoters') return checkOnNews(port, stop);
     if (result.inMaintenance !== undefined) {
       const obstacle = maintenanceConflict(stop, status, result.inMaintenance);
@@ -104,12 +104,12 @@ async function admit(port: NodePort, stop: StopRequest): Promise<string | undefi
   }
 }
 
-/** Nodes of earlier releases would take the lock of a stop for maintenance, or not answer at all. */
+/** Nodes of earlier releases would mistake a stop's lock for host maintenance, or not answer at all. */
 function grantsLocks({ members }: ClusterStatus): boolean {
   return members.every(({ sample }) => sample === null || sample.guardsStops === true);
 }
 
-/** Where the nodes grant no lock, samples that were taken from now on decide. */
+/** If the nodes cannot grant the lock, decide from samples that are taken after this call. */
 async function checkOnNews(port: NodePort, stop: StopRequest): Promise<undefined> {
   const { consent, signal } = stop;
   if (consent.outage) return;
@@ -119,7 +119,7 @@ async function checkOnNews(port: NodePort, stop: StopRequest): Promise<undefined
   await checkStop(port, stop);
 }
 
-/** If this fails, the lock ends by itself. */
+/** If this fails, the lock expires. */
 async function release(port: NodePort, { nodeId, consent }: StopRequest, turnId: string): Promise<void> {
   await ask(port.status(consent.clusterId), nodeId, (asked) =>
     port.agents.call(asked.hostId, 'releaseTurn', { ...about(asked, nodeId), isForced: true, turnId }),

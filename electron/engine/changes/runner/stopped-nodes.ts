@@ -1,4 +1,7 @@
-/** The nodes that an operator has stopped, on any console, and nobody has started since. Changes that only follow a host leave them stopped. */
+/**
+ * The nodes that an operator has stopped, on any console, and nobody has started since. Updates after a host change
+ * leave them stopped.
+ */
 import type { RunnerContext } from './change.ts';
 
 export function stoppedOnPurpose(

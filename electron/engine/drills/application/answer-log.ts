@@ -1,4 +1,7 @@
-/** Turns the answers to one probe into outages. One lasts from the start of a failed or late attempt to the next good answer. */
+/**
+ * Turns the answers to one probe into outages. An outage lasts from the start of a failed or late attempt to the next
+ * good answer.
+ */
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ProbeMetrics } from '../../../contract/drills.ts';
 import { type AppProbe, DEFAULT_TIMEOUT_MS } from '../file/app-probes.ts';
@@ -40,13 +43,13 @@ export class AppProbeAnswerLog {
   readonly #lateState: Outage['state'];
 
   constructor({ mayFailMs, abortAfterMs, question }: AppProbe) {
-    // Not the probe's own timeout: a generous one must not hide an application that hangs.
+    // Cap the probe's own timeout, because a generous timeout must not hide an application that hangs.
     this.#lateMs = Math.min(DEFAULT_TIMEOUT_MS, mayFailMs || Infinity, abortAfterMs || Infinity);
     // A slow Prometheus says nothing about the application.
     this.#lateState = question.kind === 'promql' ? 'unknown' : 'bad';
   }
 
-  /** The steps begin. Failures before that are not theirs. */
+  /** Called when the drill's steps begin. Earlier failures are not attributed to the drill. */
   begin(): void {
     this.#hasBegun = true;
   }

@@ -52,7 +52,9 @@ export class ApplicationProber {
     return this.#hasBegun ? Math.max(0, ...each) : 0;
   }
 
-  /** Begins to count outages if all probes are good now, and says so. Throws Ended if one keeps failing. */
+  /**
+   * Starts counting outages if all probes succeed now, and returns whether it did. Throws Ended if one keeps failing.
+   */
   tryToBegin(): boolean {
     for (const { probe, log } of this.#asked)
       if (log.falseStarts >= FIRST_ATTEMPTS && log.last?.state !== 'good')
@@ -69,7 +71,7 @@ export class ApplicationProber {
     return this.#asked.every(({ log: { last } }) => last?.state === 'good' && last.fromMs >= ms);
   }
 
-  /** Stops asking, and says how the application is. `hasWaited` false: it did not get its time to recover. */
+  /** Stops probing, and reports the application's state. `hasWaited` false: it was given no time to recover. */
   finish({ healedAtMs, hasWaited }: { healedAtMs: number; hasWaited: boolean }): DrillReport['healing'] {
     this.close();
     if (!this.#hasBegun) return [];

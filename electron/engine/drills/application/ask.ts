@@ -1,4 +1,4 @@
-/** One attempt of a probe. It is `unknown` if the way to the application fails: SSH, or Prometheus. */
+/** Runs one attempt of a probe. The result is `unknown` if the route to the application (SSH or Prometheus) fails. */
 import { once } from 'node:events';
 import http from 'node:http';
 import https from 'node:https';
@@ -12,7 +12,7 @@ import type { AppProbe, AppProbeRequestOf } from '../file/app-probes.ts';
 import type { AppProbeAnswer } from './answer-log.ts';
 
 const MAX_ANSWER_LENGTH = 1 << 20;
-/** Time for SSH, beyond the command's own. */
+/** Extra time for SSH, in addition to the command's timeout. */
 const SSH_MS = 5000;
 /** The exit code of `timeout`. */
 const TIMED_OUT = 124;
@@ -107,7 +107,10 @@ async function askCommand(question: AppProbeRequestOf<'run'>, attempt: Attempt):
   return bad(`${exitCode === null ? 'terminated by a signal' : `exit code ${exitCode}`}${said ? `: ${said}` : ''}`);
 }
 
-/** The host enforces the timeout, whatever happens to the console. The exit code is printed, to tell it from that of SSH. */
+/**
+ * The host enforces the timeout, whatever happens to the console. The exit code is printed, to distinguish it from
+ * SSH's exit code.
+ */
 async function runOn(host: string, command: string, { connectTo, timeoutMs, signal }: Attempt): Promise<ScriptResult> {
   const script = sh`timeout -k 1 ${timeoutMs / 1000} /bin/sh -c ${command}; printf ' %s' $?`;
   const { stdout, stderr } = await (await connectTo(host, signal)).exec(script, {

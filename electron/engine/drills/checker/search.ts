@@ -152,8 +152,7 @@ export class LinearizationSearch<State extends object, Input, Output> {
   }
 
   /**
-   * Open operations that lead to a label that a possible next operation needs. All, if that one is possible with
-   * several labels.
+   * Open operations that produce a label which a candidate needs. All of them, if a candidate accepts several labels.
    */
   #openThatMayHelp(candidates: readonly OperationIndex[]): readonly OperationIndex[] {
     const help = new Set(this.#openDependent);

@@ -1,6 +1,6 @@
 /**
- * Resolves a step's roles and time ranges into a move with concrete nodes and milliseconds, just before the step runs.
- * The preview, the real run and the simulator all use this, so they interpret a file and a seed in the same way.
+ * Resolves a step's roles and time ranges into an action with concrete nodes and milliseconds, just before the step
+ * runs. The preview, the real run and the simulator all use this, so they interpret a file and a seed in the same way.
  */
 import { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import type { Action } from '../../../contract/actions.ts';
@@ -39,7 +39,7 @@ export type DrillAction =
   | { readonly kind: 'heal' }
   | CommandMove
   | { readonly kind: 'pauseClient'; readonly ms: number; readonly isFenced: boolean }
-  /** With both, the node is replaced. `comesOn` is a host's name or id. */
+  /** With both `leaves` and `comesOn`, the node is replaced. `comesOn` is a host's name or id. */
   | { readonly kind: 'members'; readonly leaves: DrilledNode | null; readonly comesOn: string | null };
 export type DrillActionOf<K extends DrillAction['kind']> = Extract<DrillAction, { kind: K }>;
 
@@ -62,11 +62,11 @@ export interface DrillStepContext extends DrilledCluster {
   /** Missing in the simulator, which has no fleet. */
   readonly hosts?: FleetHosts | undefined;
   readonly random: Random;
-  /** Returns a sentence if there are no such nodes. */
+  /** Returns an error message if there are no such nodes. */
   readonly find: (targets: string) => DrilledNode[] | string;
 }
 
-/** Returns a sentence if the step is impossible at this moment. */
+/** Returns an error message if the step is currently impossible. */
 export type StepPlanner = (context: DrillStepContext) => DrillAction | string;
 
 export interface DrillStep {
@@ -79,7 +79,7 @@ export interface DrillStep {
   readonly command?: CustomCommand;
 }
 
-/** Generates the moves of one run. Each step has its own seed, so trying it again changes no other step. */
+/** Generates the actions of one run. Each step has its own seed, so trying it again changes no other step. */
 export class DrillActionGenerator {
   readonly #seeds: ReadonlyMap<DrillStep, number>;
   /** The nodes of the last step that named any. */

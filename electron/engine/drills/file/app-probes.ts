@@ -1,4 +1,4 @@
-/** The `probes` of a drill's file: questions to the operator's application, and how long their answers may be bad. */
+/** The `probes` of a drill file: checks of the operator's application, and how long each may fail. */
 import { formatDuration, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { DrillEntries } from './entries.ts';
 import type { ExpectationRule } from './expectations.ts';

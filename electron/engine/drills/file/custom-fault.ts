@@ -7,7 +7,7 @@ import type { DrillActionOf, CustomCommand, StepPlanner } from './actions.ts';
 
 const MAX_SHOWN = 60;
 
-/** People consent to what they see. */
+/** Operators consent to the command that they see, so it must contain nothing invisible. */
 export function readShellCommand(given: DrillEntries, key: string): string {
   const command = given.literal(key);
   if (/[^\P{Cc}\n\t]|[\p{Cf}\p{Zl}\p{Zp}]/u.test(command)) given.refuse(key, 'the command has an invisible character.');
@@ -35,7 +35,7 @@ export function readCustomFault(given: DrillEntries): StepPlanner {
     if (typeof stops === 'string') return stops;
     const named = hosts?.find(({ name, hostId }) => command.on === name || command.on === hostId);
     const found = named ? [named] : find(command.on);
-    // "same" must mean the nodes that stop, and not the one that holds their undo: also when this step is tried again.
+    // "same" must refer to the stopped nodes, not the node whose host holds the undo, even if this step is retried.
     if (stops.length > 0) find(stops.map(({ name }) => name).join(','));
     const hostId = typeof found === 'string' || found.length > 1 ? undefined : found[0]?.hostId;
     if (hosts && hostId === undefined) return `"${command.on}" is neither a host in the fleet nor a single node`;

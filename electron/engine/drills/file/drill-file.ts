@@ -32,7 +32,7 @@ const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 const MAX_STEPS = 300;
 const DEFAULT_BUDGET_MS = 5 * 60_000;
 
-/** `source`: name of the file in error messages. `pace`: that of the cluster. Throws FailureError `drillInvalid`. */
+/** `source`: name of the file in error messages. `pace`: the cluster's timing. Throws FailureError `drillInvalid`. */
 export function parseDrill(text: string, source: string, pace: ClusterTiming = DEFAULT_TIMING): Drill {
   const file = DrillEntries.ofFile(text, source).allowOnly(drillFileKeys);
   const name = file.text('name');

@@ -14,10 +14,10 @@ const MAX_FAILOVERS = 100;
 type Judge = (figures: DrillMetrics) => Pick<DrillExpectation, 'seen' | 'holds'>;
 
 export interface ExpectationRule extends Pick<DrillExpectation, 'name' | 'wanted'> {
-  /** It is judged only at the end, and fails even a drill that ended early. */
+  /** A guarantee is checked only at the end, and fails even a drill that ended early. */
   readonly isGuarantee: boolean;
   readonly judge: Judge;
-  /** The further client that measures it, which the simulator lacks. */
+  /** The additional client that measures this expectation. The simulator has no such client. */
   readonly needs?: 'watches' | 'leases';
 }
 

@@ -1,4 +1,4 @@
-/** The `load` of a drill's file: calls that are due by the clock. Every second one is a write. */
+/** The `load` of a drill file: calls at a fixed rate. Every second call is a write. */
 import { formatBytes, formatBytesApart } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { readSize } from '../../../contract/quantities.ts';
 import type { DrillEntries } from './entries.ts';
@@ -8,9 +8,9 @@ export const MAX_LOAD_RATE = 5000;
 const MAX_VALUE_BYTES = 1 << 20;
 /** During a stall, the console holds the values of all calls that wait. */
 const MAX_BYTES_A_SECOND = 32 << 20;
-/** What a version takes beside its value, generously. */
+/** A generous estimate of a version's size, excluding its value. */
 const VERSION_BYTES = 256;
-/** Taken as the room of a node that reports no quota. */
+/** The free space that is assumed for a node that reports no quota. */
 const ASSUMED_ROOM_BYTES = 512 << 20;
 
 export const loadSectionKeys = ['rate', 'value size'] as const;
@@ -19,7 +19,7 @@ export interface DrillLoad {
   /** Calls a second. */
   readonly rate: number;
   readonly valueBytes: number;
-  /** It ends after this time, even if the drill still waits for something. */
+  /** The load ends after this time, even if the drill still waits for something. */
   readonly lastsMs: number;
 }
 

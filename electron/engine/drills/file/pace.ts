@@ -31,7 +31,7 @@ export const meanThinkMs = (budgetMs: number): number => Math.max(THINK_MS, budg
 /** The longest write gap that so many failovers explain. */
 export function allowedGapMs(failovers: number, pace: ClusterTiming, budgetMs: number): number {
   const { electionTimeoutMs, heartbeatMs, roundTripMs, syncMs, clientRoundTripMs = 0 } = pace;
-  // The followers miss the leader, tell each other, and draw a delay.
+  // The followers detect the leader's absence, inform each other, and wait for a random delay.
   const noticingMs = electionTimeoutMs + 2 * heartbeatMs;
   // Promises, the old leader's open slots and the new write each need a quorum's disks. The write is forwarded first.
   const electingMs = 4 * roundTripMs + 3 * syncMs;

@@ -1,4 +1,4 @@
-/** The verbs of drill steps. Each kind of fault is one, and most of the others are actions that operators can run too. */
+/** The verbs of drill steps. Each kind of fault is a verb, and most other verbs are actions that operators can run. */
 import type { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { faultName, type Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';

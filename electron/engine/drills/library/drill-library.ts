@@ -8,7 +8,7 @@ import { drillQuestions, builtInDrills } from '../file/library.ts';
 
 const KIND = 'savedDrill';
 
-/** A later release may ship a drill under the name of a saved one. The saved one then takes its place. */
+/** A later release may ship a drill with a saved drill's name. The saved drill then takes precedence. */
 export function listDrills(store: FleetStore): LibraryDrill[] {
   const saved = store.listDocuments(KIND, libraryDrillSchema, Number.POSITIVE_INFINITY);
   return [

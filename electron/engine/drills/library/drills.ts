@@ -71,7 +71,7 @@ export class DrillService {
     };
   }
 
-  /** The engine closes, and has stopped the operations. Waits for their healing, but not for the recovery. */
+  /** Called when the engine closes, after it stopped the operations. Waits for healing, but not for recovery. */
   async close(): Promise<void> {
     const isHealed = () => [...this.#running.values()].every(({ watch }) => watch.heldFaults.length === 0);
     await waitUntil(isHealed, AbortSignal.timeout(HEALING_MS)).catch(() => undefined);
@@ -288,7 +288,7 @@ export class DrillService {
   async #probedNodes(clusterId: string): Promise<ProbedNode[]> {
     const { store, keysOf } = this.#options;
     const cluster = store.cluster(clusterId);
-    // Refuses without the authority's key, with the steps that bring it here.
+    // Refuses if this console lacks the CA key, with instructions for importing it.
     await keysOf(clusterId).handOut(cluster.name);
     const routes = await this.#options.routes.toPorts(cluster, store.listMembers(clusterId));
     return routes.map((route) => ({ ...route, name: route.member.name }));

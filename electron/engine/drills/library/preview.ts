@@ -1,4 +1,4 @@
-/** What a drill would do to a cluster as it is now. Each step is checked again when its turn comes. */
+/** What a drill would do to a cluster as it is now. Each step is checked again just before it runs. */
 import {
   pluralize,
   formatBytes,
@@ -36,7 +36,7 @@ interface Setting {
   readonly hosts?: FleetHosts;
   /** Why this change of members is impossible. null: no reason is known. */
   readonly flawOf: (move: DrillActionOf<'members'>) => string | null;
-  /** The same for a probe of the application. */
+  /** Like `flawOf`, for an application probe. */
   readonly flawOfProbe?: (question: AppProbeRequest) => string | null;
 }
 
@@ -76,7 +76,7 @@ export function drillPreviewOf(drill: Drill, setting: Setting): DrillPreview {
   };
 }
 
-/** A role may fall on any node by the time of its step, so this tries each leader and many seeds. */
+/** Any node may have a role by the time a step runs, so this tries each leader and many seeds. */
 export function possibleCommands({ steps }: Drill, { status, hosts }: Pick<Setting, 'status' | 'hosts'>) {
   if (!steps.some(({ command }) => command)) return [];
   const drilled = drilledClusterOf(status);

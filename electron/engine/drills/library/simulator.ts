@@ -44,7 +44,7 @@ export const simulatorRequestSchema = z.object({
   text: z.string(),
   seed: z.number().int(),
   model: modelSchema,
-  /** The limits follow from these. Default: from the model's. */
+  /** The latencies from which the drill's limits are derived. Default: the model's latencies. */
   latencies: latenciesSchema.optional(),
 });
 export type SimulatorRequest = z.infer<typeof simulatorRequestSchema>;

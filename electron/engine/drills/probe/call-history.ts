@@ -32,7 +32,7 @@ export const isWrite = ({ kind }: KeyValueOutput): boolean => kind === 'put' || 
 
 export class CallHistory {
   readonly #calls: Call[] = [];
-  /** Also those that certainly should have had no effect. */
+  /** Includes writes that should certainly have had no effect. */
   readonly #failedWrites: { input: WriteInput; calledAt: number; failedAt: number }[] = [];
   readonly #clients = ['final read'];
 

@@ -1,6 +1,6 @@
 /**
- * Calls that are due by the clock, whether or not earlier ones have been answered. Clients that wait for their answers make
- * hardly any calls during a stall, so it would hardly count.
+ * An open-loop load: calls are sent on schedule, whether or not earlier calls were answered. Clients that wait for
+ * replies make few calls during a stall, so the stall would barely show in their statistics.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -11,7 +11,7 @@ import { callErrorOf } from './ask-key.ts';
 import type { ProbeLog } from './probe-log.ts';
 
 const KEYS = 100;
-/** Each keeps its node until a call fails. */
+/** Each caller keeps its node until a call fails. */
 const CALLERS = 15;
 /** A console that is behind must still read answers, check the abort conditions and heal. */
 const CALLS_AT_ONCE = 100;

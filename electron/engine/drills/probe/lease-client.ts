@@ -1,6 +1,6 @@
 /**
- * Holds leases and renews them late, each time through the next node. A lease lasts its time from the moment at which its
- * last acknowledged renewal was sent. An answer that it has ended, received before that, is a violation however slow anybody is.
+ * Holds leases and renews them late, each time through the next node. A lease must last for its TTL from when its last
+ * acknowledged renewal was sent. An earlier reply that it has expired is a violation, regardless of delays.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
@@ -12,7 +12,7 @@ const RENEW_AFTER_MS = 1500;
 /** The clocks of two computers do not run at the same speed. */
 const CLOCK_DOUBT_MS = 100;
 const POLL_INTERVAL_MS = 100;
-/** While one waits for a node that is cut off, the other carries its lease through the election. */
+/** While one holder waits for a partitioned node, the other holder keeps its lease alive through the election. */
 const HOLDERS = 2;
 
 interface LeaseParts {
@@ -20,7 +20,7 @@ interface LeaseParts {
   readonly pause?: (ms: number) => Promise<unknown>;
 }
 
-/** The monotonic clock stands still while a laptop sleeps, and the other one may be set back. */
+/** The monotonic clock stands still while a laptop sleeps, and the wall clock may be set back. */
 function stopwatch(): () => number {
   const [monotonicMs, unixMs] = [performance.now(), Date.now()];
   return () => Math.max(performance.now() - monotonicMs, Date.now() - unixMs);
@@ -37,7 +37,7 @@ export class LeaseClients {
     for (let holder = 0; holder < HOLDERS; holder++) void this.#hold(holder);
   }
 
-  /** A short drill has checked no lease yet. Then this renews at once, until one is checked or `signal` aborts. */
+  /** If a short drill has checked no lease yet, renews immediately until a lease is checked or `signal` aborts. */
   async finish(signal: AbortSignal): Promise<GuaranteeResult> {
     this.#state = 'finishing';
     while (this.#checks === 0 && !signal.aborted) await this.#parts.pause(POLL_INTERVAL_MS);

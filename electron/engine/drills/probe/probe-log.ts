@@ -91,7 +91,7 @@ export class ProbeLog {
     this.#lastWriteCalledMs = Math.max(this.#lastWriteCalledMs, calledAt);
     this.#second(returnedAt).writes += 1;
     this.#writes += 1;
-    // Before the first write, the clients connect. That time is not the cluster's.
+    // The clients connect before the first write. That time does not count against the cluster.
     if (this.#writes > 1) this.#gaps = this.#gapsUpTo(returnedAt);
     this.#lastWriteMs = returnedAt;
   }
@@ -153,7 +153,7 @@ export class ProbeLog {
     return [...this.#gaps, { atMs: this.#lastWriteMs, ms }].sort((a, b) => b.ms - a.ms).slice(0, MAX_GAPS);
   }
 
-  /** How long a call has waited, and each that fell due behind it. */
+  /** The latency of a call, and of each call that became due while it was waiting. */
   #waitsWithin(tookMs: number): number[] {
     const waits = [tookMs];
     for (let ms = tookMs - this.#dueEveryMs; ms > 0; ms -= this.#dueEveryMs) waits.push(ms);

@@ -47,7 +47,7 @@ interface Connections {
   readonly node: ProbedNode;
   readonly writing: EtcdClient;
   readonly reading: EtcdClient;
-  /** Its queue must not hold up the writers. */
+  /** A separate client for the load, so that its queue does not delay the writers. */
   readonly loading: EtcdClient;
   /** The number of this node's reader in the history. */
   readonly reader: number;
@@ -149,7 +149,7 @@ export class DrillProbe {
   async #makeLoad(): Promise<Ended | null> {
     const { load, prefix } = this.#options;
     if (load === null) return null;
-    // The time to connect is not the cluster's.
+    // Connect first, so that connection time does not count against the cluster.
     await Promise.allSettled(this.#nodes.map(({ loading }) => loading.status()));
     return makeLoad(load, {
       prefix: `${prefix}load/`,
@@ -161,7 +161,7 @@ export class DrillProbe {
 
   async #write(writer: number, own: WriterCursor, random: Random): Promise<void> {
     const client = this.#history.addClient(`writer ${writer}`);
-    // With a load, errors and latency are those of its calls.
+    // If the drill has a load, errors and latency are measured on the load's calls only.
     const isCounted = this.#options.load === null;
     const ask = async (input: ProbeInput) => {
       const calledAt = performance.now();

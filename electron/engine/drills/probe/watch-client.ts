@@ -10,11 +10,11 @@ import { meanThinkMs } from '../file/pace.ts';
 import { receiptKeyOf } from './ask-key.ts';
 import type { FinalRead } from './call-history.ts';
 
-/** In rounds of a writer: about a second, and more in long drills. */
+/** How long the watch stays on one node, in writer rounds: about a second, and more in long drills. */
 const STAY_ROUNDS = 8;
 const POLL_INTERVAL_MS = 20;
 const FIRST_ANSWER_MS = 4000;
-/** Meanwhile there are writes, which the next node must take from its history. */
+/** The pause before the watch resumes. The next node must serve the writes of that pause from its history. */
 const AWAY_MS = 200;
 
 export interface WatchedEvents {

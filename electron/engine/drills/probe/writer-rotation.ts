@@ -5,7 +5,7 @@
 import { WRITER_COUNT } from './load.ts';
 
 export interface WriterCursor {
-  /** Its node's index, modulo the number of nodes. */
+  /** The index of the writer's node, modulo the number of nodes. */
   attempt: number;
   /** Failed calls since its last answer. */
   failures: number;

@@ -6,7 +6,7 @@ export const JUNIT_HEAD = '<?xml version="1.0" encoding="UTF-8"?>\n<testsuites n
 /** The case for a run that neither passed nor failed, so that no such run looks green. */
 const WHOLE = 'the drill is carried out';
 
-/** A drill that was ordered and has no report. */
+/** A drill that was requested and has no report. */
 export interface SkippedDrill {
   readonly drill: string;
   readonly reason: string;
@@ -30,7 +30,7 @@ export function toJunitXml(runs: readonly (DrillReport | SkippedDrill)[]): strin
 function casesOf(run: DrillReport | SkippedDrill): Case[] {
   if ('reason' in run) return [{ name: WHOLE, result: 'error', message: run.reason }];
   const { verdict, summary, expectations } = run;
-  // What held without the faults proves nothing.
+  // An expectation that was met without the faults proves nothing.
   const held = verdict === 'aborted' || verdict === 'notInjected' ? 'skipped' : 'passed';
   const cases = expectations.map(
     ({ name, wanted, seen, holds }): Case => ({

@@ -15,7 +15,7 @@ import { disksTable } from './disks.ts';
 import { toJunitXml } from './junit.ts';
 import { PALETTE_CSS, svgCaption, svgElement, svgPicture, escapeXml, CHART_WIDTH } from './markup.ts';
 
-/** For each probe. */
+/** The maximum number of outages that are listed for each probe. */
 const LISTED_OUTAGES = 5;
 
 const STYLE = `${PALETTE_CSS}
@@ -161,8 +161,8 @@ function formatReportTime(unixMs: number): string {
 }
 
 /**
- * Draws the calls of a violation, each as a bar from its request to its answer. Only their order matters, so the moments are
- * evenly spaced: a call of 2 ms stays visible beside one of 10 s.
+ * Draws the calls of a violation, each as a bar from its request to its answer. Only their order matters, so the times
+ * are evenly spaced: a call of 2 ms stays visible beside one of 10 s.
  */
 function counterexamplePicture(calls: readonly CounterexampleCall[]): DrillPicture {
   const times = [...new Set(calls.flatMap((call) => [call.calledAtMs, call.returnedAtMs]))].sort((a, b) => a - b);

@@ -9,7 +9,7 @@ import type { DrillActionOf } from '../file/actions.ts';
 import { Ended } from '../file/verdict.ts';
 import { type RunningDrill, waitUntil } from './running.ts';
 
-/** Returns a sentence if the host is not known. */
+/** Returns an error message if the host is not known. */
 export function membersChangeOf(
   store: FleetStore,
   clusterId: string,

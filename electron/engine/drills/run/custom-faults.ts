@@ -19,7 +19,7 @@ const POLL_INTERVAL_MS = 200;
 interface Begun {
   readonly title: string;
   readonly followed: TrackedCommandFault;
-  /** The nodes that it should stop, as they were before. */
+  /** The nodes that the command should stop, in their state before the command. */
   readonly stops: readonly MemberStatus[];
   isReleased: boolean;
 }
@@ -62,7 +62,7 @@ export class CustomFaults {
     return `${hostOf(move)} ${did}: ${run}. After ${formatDuration(ttlMs)} it runs: ${undo}`;
   }
 
-  /** The drill is about to heal them itself. */
+  /** Called just before the drill heals the commands itself. */
   release(): void {
     for (const begun of this.#begun) begun.isReleased = true;
   }

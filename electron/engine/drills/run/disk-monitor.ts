@@ -1,4 +1,6 @@
-/** Keeps a witness on each running node from a drill's first command on, since any command may cut a host's power. */
+/**
+ * Monitors each running node's durability from a drill's first command on, since any command may cut a host's power.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { DiskAfterBoot } from '../../../contract/drills.ts';
 import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
@@ -53,7 +55,7 @@ export class DiskMonitor {
     }
   }
 
-  /** Takes a last look at each node. */
+  /** Polls each node one last time. */
   async finish(): Promise<void> {
     this.close();
     await Promise.all([...this.#witnesses.values()].map((witness) => witness.poll(true)));

@@ -42,7 +42,7 @@ export class DurabilityWitness {
     return (this.#queue = this.#queue.then(() => this.#poll(isFinal)));
   }
 
-  /** Whether this process's start is judged already. */
+  /** True if the log from which this process started has already been checked. */
   knows({ startedAtUnixMs }: NodeLogProgress): boolean {
     return this.#last?.startedAtUnixMs === startedAtUnixMs;
   }
@@ -57,7 +57,7 @@ export class DurabilityWitness {
 
   async #judge(last: NodeLogProgress, now: NodeLogProgress | null): Promise<void> {
     const bootId = await this.#parts.bootId(this.node);
-    // Without a boot, the page cache hides what the disk holds.
+    // Without a reboot, the page cache hides what is really on the disk.
     if (bootId !== null && bootId === this.#bootId) return;
     const hasBooted = bootId !== null && this.#bootId !== null;
     this.#bootId = bootId;
@@ -71,7 +71,7 @@ export class DurabilityWitness {
 function compared(before: NodeLogProgress['log'], after: LogAfterStop | null) {
   const ends = { acknowledgedUpTo: before?.syncedUpTo ?? null, foundUpTo: after?.foundUpTo ?? null };
   if (!before || !after) return { ...ends, damages: null, holds: null };
-  // A damaged place stays in the log after its repair.
+  // A damaged region stays in the log after it is repaired.
   const damages = Math.max(0, after.damages - before.damages);
   return { ...ends, damages, holds: after.foundUpTo >= before.syncedUpTo && damages === 0 };
 }

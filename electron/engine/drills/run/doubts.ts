@@ -37,7 +37,7 @@ export class DrillCaveats {
     await Promise.race([Promise.allSettled(answers), delay(ANSWER_WITHIN_MS, undefined, { ref: false })]);
   }
 
-  /** Each fault with the nodes on which no effect was seen. `isWhole`: these are all its nodes. */
+  /** Each fault with the nodes on which no effect was seen. `isWhole`: no node showed an effect. */
   unproven({ members }: ClusterStatus): { title: string; names: string[]; isWhole: boolean }[] {
     // A short fault may be over before its process has exited. Then the node's next process is the proof.
     const hasRestarted = ({ fault, holder }: Doubt) =>

@@ -65,7 +65,7 @@ export class ExternalHealDetector {
     const { faults, isComplete } = await agents.call(holder.hostId, 'listFaults', { nodeId: holder.nodeId });
     if (!isComplete || faults.some(({ faultId }) => faultId === fault.faultId)) return;
     const isEarly = clock() < hold.lastsUntilUnixMs;
-    // A fault that keeps a node down is in a file, and outlives the process. So does one in the kernel.
+    // A fault that keeps a node down is stored in a file and outlives the process, as does a fault in the kernel.
     const wasHealed = fault.disables === 'process' || fault.actsIn === 'kernel' || (await this.#isSameProcess(holder));
     if (wasHealed !== null && this.#holds.delete(hold) && isEarly && wasHealed) this.found ??= fault.title;
   }

@@ -194,7 +194,7 @@ function startGuard({
   const abort = new AbortController();
   const standstill = createSuspendDetector();
   const check = () => {
-    // First, or the cluster would be blamed for the write gap.
+    // Check for a suspended console first, or the cluster would be blamed for the write gap.
     const slept = standstill();
     if (slept) abort.abort(slept);
     try {

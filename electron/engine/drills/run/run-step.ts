@@ -108,7 +108,7 @@ async function act(running: RunningDrill, action: Action, signal: AbortSignal): 
     foreignHeals.release('nodeIds' in action ? action.nodeIds : undefined);
   const beganAtUnixMs = port.faults.clock();
   const inner = nestedOperationRun(running, signal);
-  // A drill's failover is no lasting choice of a leader.
+  // A drill's failover does not pin the leader permanently.
   const outcome = await (action.kind === 'failover'
     ? runFailover(port.nodes, inner, action)
     : runInDrill(port, inner, { action, consent: { ...consent, serving: [], outage: order.mayStopWrites } }));

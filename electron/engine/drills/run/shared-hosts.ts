@@ -12,7 +12,7 @@ import { type LockParts, MaintenanceLocks, type LockWaitOptions } from '../../ch
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { type DrillActionOf, RECOVERY_TIMEOUT_MS } from '../file/actions.ts';
 
-/** The step is tried again by itself. */
+/** Do not wait for a lock, because the step is retried automatically. */
 const atOnce = (signal: AbortSignal): LockWaitOptions => ({ waitMs: 0, signal, report: { progress() {} } });
 
 export class SharedHosts {

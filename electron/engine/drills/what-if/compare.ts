@@ -99,7 +99,7 @@ function defaultVariants({ voters, electionTimeoutMs, heartbeatMs }: ClusterMode
   ];
 }
 
-/** All its nodes are up, because the real cluster may still suffer from the incident. A text says why there is no such cluster. */
+/** All the variant's nodes are up, since the incident may still affect the real cluster. A string is an error. */
 function applyVariant(real: ClusterModel, variant: WhatIfVariant, { steps }: Drill): ClusterModel | string {
   const { nodes = real.voters.length, syncMs = real.syncMs, roundTripMs = real.roundTripMs } = variant;
   const { heartbeatMs = real.heartbeatMs, electionTimeoutMs = real.electionTimeoutMs } = variant;

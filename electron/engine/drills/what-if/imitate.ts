@@ -16,7 +16,7 @@ import { missingRecords } from '../../incidents/causes/unknowns.ts';
 import { MAX_PERIOD_MS, type FaultSchedule, faultScheduleOf } from './schedule.ts';
 import { type StandInFault, standInFaultsFor } from './stand-ins.ts';
 
-/** These need no step if another cause of that time has one. An injected fault is imitated from its recorded effects. */
+/** These causes need no step if a concurrent cause has a step. An injected fault is imitated from its effects. */
 const ACCOMPANYING = new Set(['majorityGone', 'catchUp', 'faultInjected']);
 /** An incident is noticed after its cause, and may end before it. */
 const AROUND_MS = 10_000;
@@ -70,7 +70,7 @@ export function drillFromIncident(given: IncidentFacts, { name, place, timeZone 
   return { ...imitation, text };
 }
 
-/** An explanation counts a pause as part of a lack of CPU, but that fault never stops a node for so long. */
+/** A post-mortem counts a pause as part of a CPU shortage, but the CPU fault never stops a node for that long. */
 function keepingLongPauses(found: NamedCause): NamedCause {
   return found.name === 'paused' && periodMs(found) >= faultTtl.min ? { ...found, symptomOf: [] } : found;
 }
@@ -83,7 +83,7 @@ function within(matter: Period, one: StandInFault): StandInFault[] {
   return [{ ...one, fromUnixMs: Math.max(fromUnixMs, one.fromUnixMs), toUnixMs: Math.min(toUnixMs, one.toUnixMs) }];
 }
 
-/** The speed at this moment may still be that of the incident, to which the drill would add its faults once more. */
+/** The current latencies may still reflect the incident, and the drill would add its faults on top of them. */
 function usualSpeed({ nodes }: IndexedFacts): IncidentDrill['speed'] {
   const syncMs = median(nodes, ({ samples }) => lowerQuartile(samples, ({ fsyncP50Ms }) => fsyncP50Ms));
   const roundTripMs = median(nodes, ({ reports }) => lowerQuartile(reports, (report) => report.roundTripMs));
@@ -105,7 +105,7 @@ function withoutRepeats(leftOut: FaultSchedule['leftOut'], facts: IndexedFacts):
   );
 }
 
-/** Who led under the highest ballot that was recorded up to that moment. null: unknown. */
+/** The leader with the highest ballot recorded up to that time. null: unknown. */
 function leaderAt({ nodes }: IndexedFacts, atUnixMs: number): string | null {
   const [latest] = nodes
     .flatMap(({ samples }) => samples.findLast((one) => one.atUnixMs <= atUnixMs && one.believedLeader) ?? [])
@@ -127,7 +127,7 @@ const tenths = (ms: number) => Math.round(ms / 100);
 const seconds = (ms: number) => `${tenths(ms) / 10} s`;
 const waiting = (ms: number) => (tenths(ms) > 0 ? [`  - wait: ${seconds(ms)}`] : []);
 
-/** Hosts and operators have written parts of these texts. No character of theirs may end the comment. */
+/** Parts of these texts come from hosts and operators, so no character in them may end the YAML comment. */
 function comment(text: string, indent = ''): string[] {
   return (text.replace(/[\p{C}\s]+/gu, ' ').match(COMMENT_LINE) ?? []).map((line) => `${indent}# ${line}`);
 }

@@ -11,7 +11,7 @@ export const MAX_PERIOD_MS = 60_000;
 /** A node takes no new fault until it has reported that it is back. */
 const BACK_MS = 1000;
 const ENDS_PROCESS = new Set(['kill', 'stop', 'failing disk']);
-/** The other ends of the links hold these. */
+/** The nodes at the other ends of the links apply these faults, so the target need not be running. */
 const NEEDS_NO_PROCESS = new Set(['isolate', 'mute', 'deafen']);
 
 export interface FaultSchedule {
@@ -56,7 +56,7 @@ function longEnough(one: StandInFault): StandInFault {
   return { ...one, toUnixMs: one.fromUnixMs + faultTtl.min, differences: [...one.differences, ...reported] };
 }
 
-/** Exits of a node that follow each other closely become one, of the longest's kind. */
+/** Merges a node's exits that follow each other closely into one fault, with the kind of the longest exit. */
 function joined(all: readonly StandInFault[]): StandInFault[] {
   const groups = Map.groupBy(all, (one) => (ENDS_PROCESS.has(one.verb) ? one.target : one));
   return [...groups.values()]
@@ -69,7 +69,7 @@ function joined(all: readonly StandInFault[]): StandInFault[] {
     });
 }
 
-/** A node that is down or paused takes no fault, so that begins when the node is back. */
+/** A node that is down or paused cannot apply a fault, so the fault begins when the node is back. */
 function afterReturn(one: StandInFault, earlier: readonly StandInFault[]): StandInFault {
   if (NEEDS_NO_PROCESS.has(one.verb)) return one;
   const away = earlier.filter(

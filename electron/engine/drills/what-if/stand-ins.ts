@@ -34,7 +34,7 @@ interface Setting {
   readonly place: InstallMode;
 }
 
-/** A text says why there is no fault. */
+/** A returned string explains why no fault matches the cause. */
 type Rule = (found: NamedCause, setting: Setting) => StandInFault[] | string;
 
 const ASSUMED_LOSS_RATIO = 0.2;
@@ -45,7 +45,7 @@ function step(found: NamedCause, verb: string, more: Partial<StandInFault> = {})
   return { ...toPeriod(found), found, verb, target, differences: [], ...more };
 }
 
-/** The nearest value that the fault takes. */
+/** The nearest value that the fault's setting allows. */
 function strength(name: FaultSettingName, measured: number): Pick<StandInFault, 'settings' | 'differences'> {
   const { label, unit, min, max } = faultSettings[name];
   const say = (value: number) => (unit === 'ms' ? `${Math.round(value)} ms` : formatPercent(value));
@@ -156,7 +156,7 @@ function lossy(found: NamedCause, { facts }: Setting): StandInFault[] {
   ];
 }
 
-/** A text says why there is none. */
+/** A returned string explains why no fault matches the cause. */
 export function standInFaultsFor(found: NamedCause, setting: Setting): StandInFault[] | string {
   const rule = found.strength?.isDown ? (whileDown[found.name] ?? otherExit) : whileUp[found.name];
   const steps = rule?.(found, setting) ?? NO_FAULT;

@@ -6,7 +6,7 @@ import { type Remedy } from '../../../contract/remedies.ts';
 export interface AgentErrorFacts {
   readonly kind: AgentErrorKind;
   readonly host: string;
-  /** The call for people: "synod-node agent: stop n-ab12cd34". */
+  /** The call for display: "synod-node agent: stop n-ab12cd34". */
   readonly command: string;
   readonly message: string;
   readonly nextStep: string;

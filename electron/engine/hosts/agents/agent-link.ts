@@ -68,7 +68,7 @@ export const mutatingCalls: ReadonlySet<AgentCall> = new Set<AgentCall>([
   'limitClient',
 ]);
 
-/** These take as long as the host is slow. The agent ends them itself if its disk hangs. */
+/** These calls may take any time on a slow host. The agent aborts them itself if its disk hangs. */
 const longReads: ReadonlySet<AgentCall> = new Set<AgentCall>([
   'recording',
   'recordSurvey',
@@ -132,7 +132,7 @@ export class AgentLink {
   #receive(chunk: Buffer): void {
     if (this.#over) return;
     if (this.#greeted) this.#watchdog.progress();
-    // A long line is on its way, and every answer waits behind it.
+    // A long line is still arriving, and all replies are queued behind it.
     if (!chunk.includes('\n')) for (const { patience } of this.#pending.values()) patience.progress();
     for (const message of this.#messagesIn(chunk)) this.#dispatch(message);
   }

@@ -185,7 +185,7 @@ export class AgentSession {
   #become(state: AgentState): void {
     if (this.#closing.signal.aborted && state.kind !== 'lost') return;
     const { log, target, listener } = this.#options;
-    // A host that was down from the start is no news. Commands that need it report it, and the others should not.
+    // A host that was down from the start is not worth a warning. Only the commands that need it should report it.
     const level = this.#state.kind === 'ready' ? 'warn' : 'info';
     if (state.kind === 'lost' && this.#state.kind !== 'lost' && !this.#closing.signal.aborted)
       log[level]({ host: target.host, failure: (state.reason as Error).message }, 'agent lost');

@@ -15,7 +15,7 @@ import {
   type SessionOptions,
 } from './agent-session.ts';
 
-/** Versions of the programs that start the agent, and the place of the nodes. */
+/** Versions of the programs that start the agent, and the nodes' installation mode. */
 export interface AgentVersions {
   readonly runtimeVersion: string;
   readonly releaseVersion: string;
@@ -126,7 +126,7 @@ export class AgentPool {
     return session.call(name, params);
   }
 
-  /** Like `call`, for a node that the fleet does not have. Its agent runs only for this work, and reports to nobody. */
+  /** Like `call`, for a node outside the fleet. Its agent runs only during `work`, and its samples are discarded. */
   async visit<T>(target: AgentTarget, work: (agent: Pick<AgentSession, 'call'>) => Promise<T>): Promise<T> {
     const tried = Promise.withResolvers<void>();
     const listener = { onSample() {}, onNodeEvents() {}, onState: () => tried.resolve() };

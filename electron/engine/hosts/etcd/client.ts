@@ -139,7 +139,7 @@ export class EtcdClient {
     return answer.parse(jsonIn(await this.#channel.unary(path, Buffer.from(JSON.stringify(request)))));
   }
 
-  /** Returns the revision after its keys were deleted. null: it stays. Refused with `notLeader` or `unknownMethod`. */
+  /** Returns the revision after deletion. null: the lease was kept. Refused with `notLeader` or `unknownMethod`. */
   async revokeUnchanged(request: RevokeIfUnchanged): Promise<number | null> {
     const { path, answer } = revokeIfUnchangedCall;
     return answer.parse(jsonIn(await this.#channel.unary(path, Buffer.from(JSON.stringify(request))))).revision;
@@ -169,7 +169,7 @@ export class EtcdClient {
     return this.#call(methods.alarm, request);
   }
 
-  /** Returns the revision after its keys were deleted. */
+  /** Returns the revision after the lease's keys were deleted. */
   async revokeLease(id: bigint): Promise<number> {
     return Number((await this.#call(methods.leaseRevoke, { ID: id })).header?.revision);
   }
@@ -197,7 +197,7 @@ export class EtcdClient {
   }
 
   /**
-   * A snapshot with all acknowledged changes, in pieces that are sent as they are read. See the node's snapshot
+   * A snapshot with all acknowledged changes, in chunks that are sent as they are read. See the node's snapshot
    * service. `isKnownOnly`: what the node knows, without asking a majority.
    */
   async *snapshot({ isKnownOnly = false } = {}): AsyncGenerator<pb.SnapshotResponse, void, void> {

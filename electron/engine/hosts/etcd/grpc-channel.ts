@@ -35,7 +35,7 @@ export interface EtcdTimeouts {
 const PREFIX_BYTES = 5;
 /** A stream fails after this long without data. */
 const STREAM_SILENCE_MS = 20_000;
-/** Until a first connection has opened, each attempt after a silent one gets twice the time, up to this factor. */
+/** Until a connection has opened, each attempt without a reply doubles the next timeout, up to this factor. */
 const MAX_CONNECT_FACTOR = 8;
 
 /** A session, and when the server last answered. That distinguishes a slow server from a lost one. */

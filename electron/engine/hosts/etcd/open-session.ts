@@ -21,7 +21,7 @@ export interface EtcdEndpoint {
   /** PEM texts; null for plain HTTP/2. */
   readonly tls: { readonly ca: string; readonly cert: string; readonly key: string } | null;
   readonly tunnel?: Tunnel;
-  /** Who changes keys, and why. Nodes take these only from a console. */
+  /** Who changes keys, and why. Nodes accept these fields only from a console. */
   readonly operator?: string;
   readonly why?: string | null;
 }
@@ -29,19 +29,19 @@ export interface EtcdEndpoint {
 interface Tunnel {
   /** For messages, after "through". */
   readonly name: string;
-  /** How long the port may give no reply before the tunnel starts beside it. */
+  /** How long to wait for the client port before also trying the tunnel. */
   readonly afterMs: number;
   /** Resolves when the far end has accepted. Has its own timeout. The signal aborts only the opening. */
   readonly open: (signal: AbortSignal) => Promise<TransportStream>;
   /** null: both routes are tried. */
   readonly onlyRoute: () => ConnectionRoute | null;
-  /** Hears which route a session took. */
+  /** Called with the route that a session took. */
   readonly onRoute: (route: ConnectionRoute) => void;
 }
 
 export interface TransportStream {
   readonly stream: Duplex;
-  /** It passes bytes on to the client port, so the endpoint's TLS is spoken over it. */
+  /** The tunnel forwards raw bytes to the client port, so the session must use the endpoint's TLS. */
   readonly needsTls: boolean;
 }
 
@@ -62,7 +62,7 @@ interface Limits {
 }
 
 const MAX_SESSION_MEMORY_MB = 256;
-/** A long request has one after each piece. */
+/** A long request sends a ping after each chunk, so many pings may be outstanding. */
 const MAX_PINGS = 1000;
 
 /** Rejects with EtcdCallError `notSent`. */

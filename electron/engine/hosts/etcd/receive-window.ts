@@ -1,6 +1,6 @@
 /**
- * Paces what a node sends. The window of a connection begins small, and doubles whenever the line has carried that much
- * within a second. So a steady line holds two seconds of data at most, and samples pass beside it in the same tunnel.
+ * Paces what a node sends. The window of a connection begins small, and doubles whenever the link has carried that much
+ * within a second. So a steady link holds two seconds of data at most, and samples pass beside it in the same tunnel.
  */
 import type { Http2Session } from 'node:http2';
 

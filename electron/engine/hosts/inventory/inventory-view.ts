@@ -75,7 +75,7 @@ interface Named {
   readonly name: string;
 }
 
-/** Names in the fleet are short and have few characters, so two hosts may get the same. The later one gets a number. */
+/** Host names in the fleet have a limited length and alphabet, so two may collide. The later host gets a number. */
 function named(hosts: readonly ListedHost[]): Named[] {
   const plain = hosts.map((host) => ({ host, name: hostNameFrom(host.name) || 'host' }));
   const taken = new Set(plain.map(({ name }) => name));
@@ -89,14 +89,14 @@ function named(hosts: readonly ListedHost[]): Named[] {
   });
 }
 
-/** Takes a host's labels from its variables. One that cannot be read is left out with a warning, which never has its value. Pure. */
+/** Reads a host's labels from its variables. An invalid label is skipped with a warning that omits its value. Pure. */
 function inventoryLabels(host: ListedHost, labelFrom = ''): { labels: Labels | undefined; warnings: string[] } {
   const found = new Map<string, string>();
   const warnings: string[] = [];
   for (const [key, name] of sourcesIn(labelFrom)) {
     const variable = host.variable(name);
     if (variable === undefined || variable.value === null || variable.value === '') continue;
-    // As numbers, the racks 1.1 and 1.10 would be one.
+    // As numbers, the racks 1.1 and 1.10 would be equal.
     const { data: value, error } = labelValueSchema.safeParse(
       (variable.digits ?? variableText(variable)).toLowerCase(),
     );

@@ -28,12 +28,12 @@ export interface VariableFiles {
 
 interface Group {
   readonly name: string;
-  /** With the line that makes each a parent. */
+  /** The parent groups, each with the line that declares the relation. */
   readonly parents: Map<Group, SourceLocation>;
   readonly children: Group[];
   readonly variables: Map<string, InventoryVariable>;
   priority: number;
-  /** The longest way from `all`. Set by `hostsWith`. */
+  /** The longest path from `all`. Set by `hostsWith`. */
   depth: number;
 }
 
@@ -46,7 +46,7 @@ interface Host {
 /** A host as `ansible-inventory --list` shows it. */
 export interface ListedHost {
   readonly name: string;
-  /** Where it is named first. */
+  /** Where the host is named first. */
   readonly origin: SourceLocation;
   /** Without `all`. A later group's variables win. */
   readonly groups: string[];
@@ -197,7 +197,7 @@ export function refuseTooManyHosts(origin: SourceLocation): never {
   return refuseInventory(origin, `an inventory can have at most ${MAX_HOSTS} hosts.`);
 }
 
-/** Names are shown. So this also refuses a variable in the wrong place, which Ansible takes for a name. */
+/** Names are displayed, so this also rejects a misplaced variable, which Ansible would treat as a name. */
 export function checkName(name: string, origin: SourceLocation): void {
   const problem = encodingProblem(name);
   if (problem !== null) refuseInventory(origin, `${problem}.`);

@@ -1,4 +1,4 @@
-/** What an inventory says about the network in Kubespray's words. It is either used, or named as unused. Pure. */
+/** Reads Kubespray's network variables from an inventory. Each is either used or reported as unused. Pure. */
 import { isIP } from 'node:net';
 import { networkInputSchema, type HostNetwork } from '../../../contract/host-network.ts';
 import type { InventoryHost } from '../../../contract/inventory.ts';
@@ -35,7 +35,7 @@ function addressIn(variable: InventoryVariable): string | undefined {
   return isIP(address) ? address : undefined;
 }
 
-/** Only Kubespray's playbooks make a jump host of it. To Ansible it is a host like any other, so Synod does not guess. */
+/** Only Kubespray's playbooks use `bastion` as a jump host. To Ansible it is an ordinary host; Synod does not guess. */
 export function unusedBastion(listed: readonly ListedHost[], hosts: readonly InventoryHost[]): string[] {
   const bastions = listed.filter(({ name, groups }) => [name, ...groups].includes('bastion'));
   const names = new Set(bastions.map(({ name }) => name));

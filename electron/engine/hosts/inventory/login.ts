@@ -23,7 +23,7 @@ export interface InventoryLogin {
 
 type Instead = Pick<InventoryRequest, 'user' | 'keyFile' | 'via'>;
 
-/** The first spelling wins, even if it is a group's and the other is the host's. */
+/** The first listed variable name wins, even if it is set on a group and another name is set on the host. */
 const VARIABLES: Readonly<Record<SshSettingName, readonly string[]>> = {
   hostname: ['ansible_ssh_host', 'ansible_host'],
   port: ['ansible_ssh_port', 'ansible_port'],
@@ -70,7 +70,7 @@ export function inventoryLogin(host: ListedHost, instead: Instead): InventoryLog
       return one && text !== undefined ? { text, variable: one.variable } : undefined;
     });
     const afterwards = late.find((one) => one !== undefined);
-    // The address from a variable is no option but ssh's destination, which any HostName replaces.
+    // The address from a variable is not an option but ssh's destination, which any HostName replaces.
     const before = setting === 'hostname' ? (early ?? afterwards) : early;
     return before ?? first(host, VARIABLES[setting], NEXT_STEPS[setting]) ?? afterwards;
   };

@@ -83,7 +83,7 @@ function addFile(inventory: Inventory, text: string, file: string): string | nul
   return null;
 }
 
-/** Ansible tries one format after the other. The first line tells the same, and an error is then about the right format. */
+/** Ansible tries each format. Checking the first line gives the same result, and errors then name the right format. */
 function isYaml(text: string): boolean {
   const first = text.split('\n').find((line) => /^\s*[^\s#;]/.test(line)) ?? '';
   return /^(---|%YAML|\{|[^=#]*:(\s|$))/.test(first.trim());

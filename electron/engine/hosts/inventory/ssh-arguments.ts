@@ -9,13 +9,13 @@ export interface SshArguments {
   readonly settings: Partial<Record<SshSettingName, string>>;
   /** Names of options that have no effect in Synod. */
   readonly unused: readonly string[];
-  /** Why the way to the host is not known. null: it is. */
+  /** Why the route to the host is unknown. null: it is known. */
   readonly problem: string | null;
 }
 
 const TAKES_VALUE = 'BbcDEeFIiJLlmOoPpQRSWw';
 const KEYWORDS: Readonly<Record<string, string>> = { p: 'Port', l: 'User', i: 'IdentityFile', J: 'ProxyJump' };
-/** They change neither the way nor the login. */
+/** These options change neither the route nor the login. */
 const WITHOUT_EFFECT = /^(-[CqTtvx]|compression|control(master|path|persist)|loglevel)$/;
 const NOT_UNDERSTOOD = 'is not a list of options for ssh';
 

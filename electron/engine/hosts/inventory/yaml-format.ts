@@ -32,12 +32,12 @@ export class YamlFile {
     });
   }
 
-  /** It configures a plugin, which would fetch the hosts from elsewhere. */
+  /** The file configures a plugin, which would fetch the hosts from elsewhere. */
   get isPlugin(): boolean {
     return this.#top('groups').some(({ name, node }) => name === 'plugin' && typeof valueOf(node) === 'string');
   }
 
-  /** It is what `ansible-inventory --list` prints without `-y`, which Ansible does not read as a file either. */
+  /** The file is what `ansible-inventory --list` prints without `-y`, which Ansible does not read as a file either. */
   get isListing(): boolean {
     return this.#top('groups').some(({ name, node }) => name === '_meta' && isMap(node) && node.has('hostvars'));
   }
@@ -54,7 +54,7 @@ export class YamlFile {
     return this.#entries(this.#root, `the file must be a map of ${what}.`);
   }
 
-  /** false: the entry is no group. */
+  /** false: the entry is not a group. */
   #addGroup({ name: group, node, origin }: Entry): boolean {
     const inventory = this.#inventory;
     if (!isMap(node) && valueOf(node) !== null) {

@@ -69,7 +69,7 @@ function resizeTerminal(scriptPid: number, { rows, cols }: { rows: number; cols:
     const terminal = readlinkSync(`/proc/${inside}/fd/0`);
     execFile('stty', ['-F', terminal, 'rows', String(rows), 'cols', String(cols)], () => {});
   } catch {
-    // It has ended.
+    // The process has ended.
   }
 }
 

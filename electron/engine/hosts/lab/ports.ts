@@ -10,7 +10,7 @@ import { createServer, type Server } from 'node:net';
  */
 const LOWEST_PORT = 20_000;
 const HIGHEST_PORT = 32_000;
-/** A lab that is being created listens there, on the first address of its network. */
+/** A lab that is being created reserves its network by listening on this port at the network's first address. */
 const RESERVATION_PORT = 19_999;
 
 /** The preferred port, then alternatives. */

@@ -24,8 +24,8 @@ const SETTLES_WITHIN_MS = 5000;
 const POLL_INTERVAL_MS = 100;
 
 /**
- * Looks again for a while. The kernel only closes the sockets of a killed process when its last thread has ended,
- * which may take a moment.
+ * Polls for a while. The kernel only closes the sockets of a killed process when its last thread has ended, which may
+ * take a moment.
  */
 export async function residueAfterSettling(
   root: string,

@@ -8,9 +8,9 @@ import { sh, shellQuote } from '../ssh/basics/shell-command.ts';
 import type { Executor } from '../ssh/elevation.ts';
 
 /**
- * Returns one shell command that runs `lines` as the node's user; in the home place, that is the login. The lines
- * cannot use variables or functions of the script around them, and appear in the process list.
- * `folders`: the node's folders that they work in, each a state folder or the parent of a data folder.
+ * Returns one shell command that runs `lines` as the node's user; in `home` mode, that is the SSH user. The lines
+ * cannot use variables or functions of the script around them, and appear in the process list. `folders`: the node's
+ * folders that they work in, each a state folder or the parent of a data folder.
  */
 export function asNodeUser(place: InstallMode, folders: readonly string[], lines: string): string {
   const script = `set -eu\numask 077\n${lines}\n`;

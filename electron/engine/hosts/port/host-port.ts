@@ -1,4 +1,4 @@
-/** The one way from a change to a host. Previews get a `HostReader`, steps a `HostPort`. Neither shows SSH. */
+/** The only interface between a change and a host. Previews get a `HostReader`, steps a `HostPort`. Both hide SSH. */
 import type { Writable } from 'node:stream';
 import type { InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { CommandLog } from '../../state/audit/command-log.ts';
@@ -14,7 +14,7 @@ export interface HostCall {
   readonly log?: CommandLog | null | undefined;
   /** Default: the script's name. */
   readonly what?: string;
-  /** Instead of the script's own. */
+  /** Overrides the script's own limits. */
   readonly limits?: ScriptLimits;
   /** Receives the output, of any size, and is ended with it. */
   readonly stdoutTo?: Writable | undefined;
@@ -26,7 +26,7 @@ export interface HostReader {
   connect(login: HostLogin, signal?: AbortSignal): Promise<void>;
   /** See `HostRegistry.gather`. */
   gather(hostId: string, signal?: AbortSignal, options?: { again?: boolean }): Promise<GatheredFacts>;
-  /** As last seen. */
+  /** The last known reachability. Does not contact the host. */
   isReachable(hostId: string): boolean;
   read<Input, Output>(script: ReadingScript<Input, Output>, input: Input, call: HostCall): Promise<Output>;
 }
@@ -37,7 +37,7 @@ export interface HostPort extends HostReader {
   upload(file: Upload, call: HostCall): Promise<UploadedFile>;
 }
 
-/** Root for the system place, otherwise the host's user. */
+/** Root in `system` mode, otherwise the host's user. */
 export function loginFor(
   { place }: { readonly place: InstallMode },
   { hostId }: { readonly hostId: string },

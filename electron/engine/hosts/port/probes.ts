@@ -1,4 +1,4 @@
-/** Small questions to a host. */
+/** Small read-only scripts that query a host. */
 import { sh } from '../ssh/basics/shell-command.ts';
 import { noOutput, type ReadingScript } from './script.ts';
 

@@ -24,7 +24,7 @@ export interface Upload {
 }
 
 export interface UploadedFile {
-  /** While the host reports this for the file, its content is the same. null: the host had it already. */
+  /** The file's content is unchanged as long as the host reports this identity. null: the host already had the file. */
   readonly identity: string | null;
 }
 

@@ -17,9 +17,9 @@ export interface MemberRoute extends EtcdEndpoint {
   readonly member: StoredMember;
 }
 
-/** It keeps the route of its first connection, so a node that is down later starts no relays. */
+/** Keeps the route of the first connection, so that no relays are started if the node goes down later. */
 export interface PinnedRoute extends MemberRoute {
-  /** null: it has given no connection yet. */
+  /** null: no connection has been opened yet. */
   readonly routeTaken: () => ConnectionRoute | null;
 }
 
@@ -52,8 +52,8 @@ export class ClientRoutes {
   }
 
   /**
-   * The ways to ask these members with root's rights: first one for each, then those that are left. A member's second
-   * way is only worth trying if its first gave no connection.
+   * The routes to these members with root's rights: each member's first route, then the remaining routes. A member's
+   * second route is worth trying only if its first route failed to connect.
    */
   async asConsole(cluster: StoredCluster, members: readonly StoredMember[]): Promise<MemberRoute[]> {
     const keys = this.#parts.keysOf(cluster.clusterId);
@@ -68,7 +68,7 @@ export class ClientRoutes {
     return [...routes.flatMap((all) => all.slice(0, 1)), ...routes.flatMap((all) => all.slice(1))];
   }
 
-  /** One way for each member that ends at its client port, as a client's does. */
+  /** One route for each member that ends at its client port, as a client's connection does. */
   async toPorts(cluster: StoredCluster, members: readonly StoredMember[]): Promise<PinnedRoute[]> {
     const tls = await this.#parts.keysOf(cluster.clusterId).consoleTls();
     return members.map((member) => this.toPort(cluster, member, tls));
@@ -78,7 +78,7 @@ export class ClientRoutes {
     return this.#route(cluster, member, { tls, end: 'port' });
   }
 
-  /** A connection to the member's client port from its own host. No firewall between the two is in the way. */
+  /** A connection to the member's client port from its own host. This bypasses network firewalls. */
   fromHost(cluster: StoredCluster, member: StoredMember, signal: AbortSignal): Promise<TransportStream> {
     return this.#relay({ cluster, member, targets: [portOf(member)] }, signal);
   }

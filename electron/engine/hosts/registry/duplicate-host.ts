@@ -23,7 +23,7 @@ export function duplicateHostError(wanted: HostAddress, host: StoredHost): Failu
   });
 }
 
-/** The same address may be two hosts if the jump hosts or the aliases differ. */
+/** The same address may refer to two hosts if the jump hosts or the aliases differ. */
 function isSamePlace(host: HostAddress, other: HostAddress): boolean {
   const isSameLogin = hasSameAddress(host, other) && host.user === other.user;
   const isSameAlias = host.alias === other.alias || host.alias === null || other.alias === null;

@@ -50,10 +50,10 @@ export interface GatheredFacts {
   readonly life: LingerState;
   /** Where a node would listen for peers. */
   readonly ownAddress: OwnAddress;
-  /** Where it would listen for clients, if that is elsewhere. */
+  /** Where a node would listen for clients, if that is elsewhere. */
   readonly ownClientAddress?: OwnAddress;
   readonly listeners: readonly Listener[];
-  /** null: the host's `date` tells no fractions of a second. */
+  /** null: the host's `date` prints no fractions of a second. */
   readonly hostUnixMs: number | null;
 }
 
@@ -234,7 +234,7 @@ export function parseLingerState(
   if (linger === 'on') return { lingering: 'on', isKilledAtLogout: false };
   const kills = killsAtLogout(said('logind'), user);
   const isKilledAtLogout = kills === true && isInSession(said('cgroup'));
-  // logind escapes other characters in the name of its file, so the result could not be checked.
+  // logind escapes unusual characters in its linger file's name, so the result could not be checked.
   if (linger === '' || kills === null || !/^[\w.@ -]+$/.test(user)) return { lingering: 'off', isKilledAtLogout };
   if (linger === 'allowed' || privilege === 'root') return { lingering: 'allowed', isKilledAtLogout };
   return { lingering: privilege === 'sudo' ? 'bySudo' : 'off', isKilledAtLogout };

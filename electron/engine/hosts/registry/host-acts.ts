@@ -93,7 +93,7 @@ export async function removeHost(
   });
 }
 
-/** `Hosts.remove` itself refuses a host with a node of the store. */
+/** `HostRegistry.remove` itself refuses a host with a node that the store lists. */
 async function refuseUnlisted({ store, previewRemoval }: HostActionParts, { hostId, name }: StoredHost): Promise<void> {
   if (store.listMembersOnHost(hostId).length > 0) return;
   const { unlisted, warnings } = await previewRemoval(hostId);

@@ -129,7 +129,7 @@ export class HostTargets {
     return found;
   }
 
-  /** True if their known keys prove that they are two machines. */
+  /** True if the hosts' known keys prove that they are different machines. */
   async areDifferent(one: StoredHost, other: StoredHost): Promise<boolean> {
     const [ones, others] = await Promise.all([this.knownKeys(one), this.knownKeys(other)]);
     const isShared = ones.lines.some((line) => others.lines.some(({ publicKey }) => publicKey === line.publicKey));

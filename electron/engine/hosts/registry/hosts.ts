@@ -139,12 +139,12 @@ export class HostRegistry {
     };
   }
 
-  /** As last seen. */
+  /** The last known reachability. Does not contact the host. */
   isReachable(hostId: string): boolean {
     return this.#live.get(hostId)?.reachability.state === 'reachable';
   }
 
-  /** Before another attempt to log in. Returns false unless the last one was refused. */
+  /** Call before retrying a login. Returns true only if the last login was refused. */
   forgetRefusal(hostId: string): boolean {
     const live = this.#live.get(hostId);
     if (live?.reachability.state !== 'authFailed') return false;
@@ -172,10 +172,7 @@ export class HostRegistry {
     return this.view(host.hostId);
   }
 
-  /**
-   * Checks the new address. Another host may still be recorded there although it has moved. Then that one has
-   * different keys.
-   */
+  /** Checks the new address. A host that has moved may still be recorded at it, but then has different keys. */
   async #refuseOthersAt(wanted: HostAddress, host: StoredHost): Promise<void> {
     for (const other of duplicateHostsOf(wanted, this.#othersThan(host)))
       if (other.name === wanted.name || !(await this.targets.areDifferent(host, other)))

@@ -11,9 +11,9 @@ export interface OwnAddress {
    * interface of the host has it.
    */
   readonly state: 'usable' | 'untried' | 'unresolved' | 'local' | 'foreign';
-  /** What the host makes of the address. null: nothing. */
+  /** What the host resolves the address to. null: it does not resolve. */
   readonly resolved: string | null;
-  /** The line of /etc/hosts that says so. */
+  /** The line of /etc/hosts that provides the resolved address. */
   readonly hostsLine: number | null;
   /** The host's end of the SSH connection. null: unknown. */
   readonly reachedAt: string | null;
@@ -78,7 +78,7 @@ export function parseOwnAddress(stdout: string): OwnAddress {
   const line = [...stdout.matchAll(/^hostsLine=(\d+) (\S+)$/gm)].find(([, , address]) => address === resolved);
   const found = { resolved, reachedAt, hostsLine: line === undefined ? null : Number(line[1]) };
   if (said === 'given') return { ...found, state: 'usable' };
-  // If the console has come by loopback too, the name is one of the console's own computer.
+  // If the console also connected through loopback, the name belongs to the console's own computer.
   if (resolved !== null && isLocalOnly(resolved) && !isLocalOnly(reachedAt ?? '')) return { ...found, state: 'local' };
   if (said === 'bound') return { ...found, state: 'usable' };
   return { ...found, state: said === 'unresolved' || said === 'foreign' ? said : 'untried' };

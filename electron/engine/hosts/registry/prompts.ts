@@ -73,7 +73,7 @@ export class PromptQueue {
 
   /** The open prompts, now and after each change. When the last watcher leaves, open prompts are declined. */
   watch(signal: AbortSignal | undefined): AsyncGenerator<Prompt[]> {
-    // A generator runs on behalf of whoever reads it.
+    // Capture the caller now, because a generator runs in the context of whoever reads it.
     const caller = currentCaller();
     return latest({
       read: () => [...this.#open.values()].filter(({ asker }) => sees(caller, asker)).map(({ prompt }) => prompt),
@@ -96,7 +96,7 @@ export class PromptQueue {
     this.#changed();
   }
 
-  /** A caller who can answer counts before it watches, because logins begin when it arrives. */
+  /** A caller that can answer counts even before it watches the prompts, because logins begin when it connects. */
   #isHeard(asker: EngineCaller | null): boolean {
     const listeners = [...this.#watchers.values(), ...[...presentCallers].filter(({ canAnswer }) => canAnswer)];
     return listeners.some((listener) => sees(listener, asker));

@@ -50,7 +50,7 @@ export function relayCommand(
 }
 
 interface Relay {
-  /** Its streams as one. It fails with what the host said. */
+  /** The relay's input and output as one stream. It fails with the host's error message. */
   readonly stream: Duplex;
   /** Position of the target that accepted. */
   readonly targetAt: number;

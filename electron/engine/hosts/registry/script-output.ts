@@ -12,7 +12,7 @@ export function parseValues<T>(schema: z.ZodType<T>, stdout: string): z.ZodSafeP
   return schema.safeParse(Object.fromEntries(pairs.map(([, key, value]) => [key, value?.trim()])));
 }
 
-/** null: the text is no number. */
+/** null: the text is not a number. */
 export function parseNumber(text: string): number | null {
   return /^\d+(\.\d+)?$/.test(text) ? Number(text) : null;
 }

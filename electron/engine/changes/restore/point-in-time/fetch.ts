@@ -1,4 +1,4 @@
-/** Brings the backup and the pieces of a route into a folder on this computer. */
+/** Downloads the backup and the archived segments of a replay plan into a folder on this computer. */
 import { createReadStream, statSync } from 'node:fs';
 import { open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -31,7 +31,7 @@ export interface FetchContext {
   readonly show: (progress: () => FetchProgress) => void;
 }
 
-/** `isUnread`: the store has failed, and the file may be intact. */
+/** `isUnread`: reading from the backup destination failed, and the file itself may be intact. */
 export interface FetchProblem {
   readonly reason: string;
   readonly isUnread?: true;
@@ -74,7 +74,7 @@ export async function fetchSnapshot(
   }
 }
 
-/** They stay encrypted. With a trouble, `index` is that of the piece that could not be read. */
+/** The segments stay encrypted. After a failure, `index` identifies the segment that could not be read. */
 export async function fetchSegments(
   segments: readonly WithLocation<NamedSegment>[],
   { folder, signal, show }: FetchContext,
@@ -102,7 +102,7 @@ async function wholeFilesIn(path: string): Promise<number> {
     for await (const chunk of createReadStream(path))
       count += reader.add(chunk as Buffer).filter((part) => part === null).length;
   } catch {
-    // What comes before the flaw still counts.
+    // The segments before the damaged part are still usable.
   }
   return count;
 }

@@ -1,4 +1,4 @@
-/** Finds the store and the cluster that a request means, and lists what the store has of that cluster. */
+/** Finds the backup destination and the cluster that a request refers to, and lists that cluster's files there. */
 import { formatList, utcTime } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type BackupMetadata,
@@ -25,22 +25,22 @@ import {
 import { missingSettingAdvice } from '../../backup/store-advice.ts';
 import { generationAt, type ArchiveContents } from './pure/replay-plan.ts';
 
-/** Hosts need not share a folder, so a store may be in several places, and a file in each of them. */
+/** Hosts need not share a folder, so a destination may have several locations, each with a copy of a file. */
 export type WithLocation<T> = T & { readonly place: BackupLocation };
 
 export interface StoredArchive extends ArchiveContents<WithLocation<BackupMetadata>, WithLocation<ListedSegment>> {
   readonly clusterName: string;
   readonly location: string;
-  /** Sentences on the places that could not be read. */
+  /** Messages about the locations that could not be read. */
   readonly unknown: readonly string[];
-  /** What each place that could be listed has, whether or not it can read the files. */
+  /** The file names at each location that could be listed, whether or not the files are readable there. */
   readonly seen: readonly Record<'backups' | 'segments', readonly string[]>[];
 }
 
 interface Store {
   readonly location: string;
   readonly places: readonly BackupLocation[];
-  /** The known cluster whose settings name it. */
+  /** The known cluster whose settings name this backup destination. */
   readonly owner?: StoredCluster;
 }
 
@@ -60,7 +60,7 @@ export async function findStoredArchive(parts: ScheduledBackupParts, given: Repl
   const candidates = await Promise.all(
     clustersMeant(parts, { request, store, notes }).map((backups) => storedOf(store, backups, listings)),
   );
-  // A cluster that was restored after the loss of its hosts often has the name and the store of the lost one.
+  // A cluster that was restored after losing its hosts often has the lost cluster's name and backup destination.
   const fitting = candidates.filter((one) => candidates.length === 1 || generationAt(request.target, one).length > 0);
   if (fitting[0] !== undefined && fitting.length === 1) return fitting[0];
   throw whichCluster(
@@ -78,7 +78,7 @@ export async function destinationOwnerOf(
   return [undefined, owner?.name, owner?.clusterId].includes(request.cluster) ? owner : undefined;
 }
 
-/** The name or location of a backup stands for its cluster and its place. */
+/** A backup's name or path identifies its cluster and its backup destination. */
 function withoutBackupName(request: ReplayRequest): ReplayRequest {
   const [, from, name = ''] = /^(?:(.+)[\\/])?([^\\/]+)$/.exec(request.from ?? '') ?? [];
   const backup = readBackupName(name);
@@ -125,7 +125,7 @@ async function storeOf(parts: ScheduledBackupParts, { from, login, cluster, into
 
 type Backups = [WithLocation<BackupMetadata>, ...WithLocation<BackupMetadata>[]];
 
-/** The backups of each cluster that may be meant. Several have one name. */
+/** The backups of each cluster that the request may refer to. Several clusters can have the same name. */
 function clustersMeant(
   parts: ScheduledBackupParts,
   { request, store, notes }: { request: ReplayRequest; store: Store; notes: readonly WithLocation<BackupMetadata>[] },
@@ -134,7 +134,7 @@ function clustersMeant(
   const called = (wanted: string | undefined) => {
     const known = parts.store.listClusters().find(({ name }) => name === wanted);
     const byId = all.filter(([{ clusterId }]) => clusterId === (known?.clusterId ?? wanted));
-    // Nobody has pointed to this store, so a namesake in it is not what they mean.
+    // Unless the operator named this destination, another cluster with the same name in it is not the intended source.
     const mayBeNamesake = byId.length === 0 && (known === undefined || request.from !== undefined);
     return mayBeNamesake ? all.filter(([{ clusterName }]) => clusterName === wanted) : byId;
   };

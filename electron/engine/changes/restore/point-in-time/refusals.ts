@@ -1,11 +1,11 @@
-/** Says why a moment cannot be restored, and which one can. */
+/** Explains why a restore point is unavailable, and names the available alternatives. */
 import { utcTime } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { firstSecondOf } from '../../../../../cluster-node/shared/contract/services/periods.ts';
 import type { RestoreTarget } from '../../../../../cluster-node/shared/contract/services/replay.ts';
 import { FailureError } from '../../../state/failures/failure.ts';
 import type { ArchivePosition, NoReplayPlan } from './pure/replay-plan.ts';
 
-/** A file of the store that cannot be used. */
+/** A file at the backup destination that cannot be used. */
 export interface FileDefect {
   readonly kind: 'badBackup' | 'badPiece';
   readonly location: string;

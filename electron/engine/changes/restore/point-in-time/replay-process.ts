@@ -1,4 +1,7 @@
-/** Runs `synod-node replay` or `history`. A process of its own holds all keys in memory, and the engine does not link the node's machine. */
+/**
+ * Runs `synod-node replay` or `history` as a separate process, because it holds all keys in memory and the engine does
+ * not link the node's state machine.
+ */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';

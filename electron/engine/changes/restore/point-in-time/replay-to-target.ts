@@ -1,4 +1,4 @@
-/** Reaches a target with what a store has. A file that turns out to be bad is left out, and the way is chosen again. */
+/** Replays a destination's files up to a target. If a file turns out to be bad, the replay is replanned without it. */
 import { join } from 'node:path';
 import type { BackupMetadata } from '../../../../../cluster-node/shared/contract/services/backups.ts';
 import {
@@ -22,7 +22,7 @@ import { type ReplayPlan, planReplayTo } from './pure/replay-plan.ts';
 import { type FileDefect, noRestorePointError, notRecordedError, describeFileDefect } from './refusals.ts';
 import { type ReplayObserver, runReplay } from './replay-process.ts';
 
-/** After so many files, it is the store that fails. */
+/** After this many unreadable files, the backup destination itself is failing. */
 const MAX_UNREAD = 3;
 const MAX_DOUBTS = 10;
 const DISCARDED =
@@ -72,7 +72,7 @@ export async function replayToTarget(all: StoredArchive, order: Order, work: Fet
   /** The keys are names, because each host may show the same file. */
   const flaws = new Map<string, FileDefect>();
   const unread = new Set<string>();
-  // A bad piece must not make a large backup cross a thin line again.
+  // Cache the last backup, so that a bad segment does not cause another large download over a slow link.
   let last: { backup: StoredFile; content: ReturnType<typeof fetchSnapshot> } | undefined;
   const snapshotOf: SnapshotOf = (backup, to) =>
     (last = last?.backup === backup ? last : { backup, content: fetchSnapshot(backup, to, work) }).content;

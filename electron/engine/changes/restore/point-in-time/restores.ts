@@ -1,4 +1,4 @@
-/** Makes an ordinary backup of a moment in a cluster's past. Both kinds of restore then take it like any other. */
+/** Builds an ordinary backup of a past point in time. Both kinds of restore then use it like any other backup. */
 import { createReadStream, existsSync } from 'node:fs';
 import { mkdir, open, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -25,7 +25,7 @@ import { notArchivedYetError } from './refusals.ts';
 import { clusterFactsOf, rehearseRestore } from './rehearse.ts';
 
 const REPORTED_INTERVAL_MS = 250;
-/** Whoever looks for the right moment tries many, and each is as large as the data. */
+/** An operator may try many restore points, and each result is as large as the database. */
 const KEPT_RESULTS = 3;
 const KEEPS_RESTORE_POINT =
   'The last restore specified the same time and did not finish, so its point in time is reused. To choose another point, write the time differently.';
@@ -77,7 +77,7 @@ export class PointInTimeRestores {
     const begun = findUnfinishedRestore(parts, request);
     if (begun?.seed && existsSync(begun.seed.path))
       return this.#keep(path, await writeBackup({ snapshot: begun.seed.path, path }, begun.manifest, work));
-    // Such a restore is known by its name, and reads no file.
+    // A restore whose seed is already on the hosts is identified by its name, and reads no file.
     if (begun?.seed?.isOnHosts) return this.#keep(path, begun.manifest);
     const { target } = begun ?? request;
     const [folder, snapshot] = [join(work.folder, 'work'), join(work.folder, 'snapshot')];
@@ -106,7 +106,7 @@ export class PointInTimeRestores {
 
   async #keep(path: string, manifest: BackupManifest): Promise<ReplayedBackup> {
     this.#results.unshift(dirname(path));
-    // Windows refuses while a restore reads the file, which then goes after its hour.
+    // On Windows, deletion fails while a restore reads the file. The file then expires after an hour.
     for (const old of this.#results.splice(KEPT_RESULTS))
       await rm(old, { recursive: true, force: true }).catch(() => undefined);
     return { path, name: sourceNameOf(manifest), manifest };

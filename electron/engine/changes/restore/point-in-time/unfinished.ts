@@ -1,6 +1,6 @@
 /**
- * Finds the data of an unfinished restore to a moment. The same command must continue it, although "10m" means a later
- * moment by then, and the store may have more, or be away. So each replay is noted, and its seed is used again.
+ * Finds the data of an unfinished point-in-time restore. Repeating the command must resume it, although "10m" then
+ * means a later time and the destination may have grown or be down. So each replay is recorded, and its seed reused.
  */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
@@ -25,13 +25,13 @@ const KEPT_NOTES = 100;
 
 /** A cluster's last restore in place, by the name of its source. */
 const RUNS = { kind: 'restoreRun', schema: z.object({ name: z.string(), operationId: z.string() }) };
-/** A restore that ended before it stopped a node is not unfinished. Its words keep their meaning for this long. */
+/** A restore that ended before stopping a node is not unfinished, but its target keeps its meaning for this long. */
 const REPEATED_WITHIN_MS = 3_600_000;
 
 type Parts = Pick<ClusterContext, 'store' | 'seeds' | 'clock'>;
 
 export interface UnfinishedRestore extends Pick<Note, 'target' | 'manifest'> {
-  /** null: the restore has stored no order, and its data must be made again. */
+  /** null: the restore has stored no request, and its data must be rebuilt. */
   readonly seed: {
     readonly path: string;
     /** The hosts have their data, so the file may be gone. */
@@ -39,7 +39,7 @@ export interface UnfinishedRestore extends Pick<Note, 'target' | 'manifest'> {
   } | null;
 }
 
-/** Stands in a restore's order where a backup has its location. */
+/** The name that a stored restore request uses in place of a backup's location. */
 export function sourceNameOf({ revision, clusterId }: BackupManifest): string {
   return `revision ${revision} of ${clusterId}`;
 }
@@ -55,7 +55,7 @@ export function recordRestoreRun({ store }: Parts, clusterId: string, run: z.inf
   store.putDocument(RUNS.kind, clusterId, run);
 }
 
-/** null: the request continues nothing. */
+/** null: the request does not resume any restore. */
 export function findUnfinishedRestore(parts: Parts, request: ReplayRequest): UnfinishedRestore | null {
   const cluster = parts.store.listClusters().find(({ name }) => name === request.into);
   if (cluster === undefined) return null;

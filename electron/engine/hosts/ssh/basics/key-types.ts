@@ -1,4 +1,4 @@
-/** A host refuses a key of a forbidden type just as an unknown one. This tells the two apart as far as possible. */
+/** A host rejects a key of a forbidden type just like an unknown key. This distinguishes the two where possible. */
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 
 export const MAY_REFUSE_ED25519 =

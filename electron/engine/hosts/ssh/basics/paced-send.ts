@@ -14,11 +14,11 @@ export interface PacedChannel {
   readonly to: Writable;
   /** Resolves when everything that was written before has reached the other side. */
   readonly confirm: () => Promise<unknown>;
-  /** Gets the total so far. */
+  /** Called with the total number of bytes that have arrived. */
   readonly onArrived: (bytes: number) => void;
 }
 
-/** Resolves when all is written. Rejects with the source's errors. May never settle if the line breaks. */
+/** Resolves when all is written. Rejects with the source's errors. May never settle if the connection breaks. */
 export async function sendPaced(
   source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   line: PacedChannel,

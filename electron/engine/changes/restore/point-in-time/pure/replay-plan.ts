@@ -1,4 +1,4 @@
-/** Chooses the backup and the pieces of one cluster that lead to a target. */
+/** Selects the backup and the archived segments of one cluster that lead to a restore target. */
 
 import { parseGenerationId } from '../../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { BackupMetadata } from '../../../../../../cluster-node/shared/contract/services/backups.ts';
@@ -15,7 +15,7 @@ import {
   type RestoreTarget,
 } from '../../../../../../cluster-node/shared/contract/services/replay.ts';
 
-/** A write has the time at which it arrived, and may be chosen this much later. */
+/** A write is timestamped on arrival, and may be chosen up to this much later. */
 export const IN_FLIGHT_MS = 10_000;
 
 type Note = Pick<
@@ -28,7 +28,7 @@ export interface ArchiveContents<B extends Note = Note, P extends ArchivedSegmen
   readonly pieces: readonly P[];
 }
 
-/** Where a log had come to at some time. Each backup and each piece tells one. */
+/** The position that a log had reached at some time. Each backup and each archived segment records such a position. */
 export interface ArchivePosition {
   /** After a fork, the ID of the history. */
   readonly generationId: string;
@@ -41,13 +41,13 @@ export interface ReplayPlan<B, P> {
   readonly kind: 'route';
   readonly backup: B;
   readonly pieces: readonly P[];
-  /** The first mark that is not before the target. */
+  /** The first archive position at or after the target. */
   readonly end: ArchivePosition;
 }
 
 export interface NoReplayPlan {
   readonly kind: 'beforeFirst' | 'afterLast' | 'logMissing' | 'newGeneration' | 'noLog' | 'discarded';
-  /** The nearest moments that can be restored. */
+  /** The nearest available restore points. */
   readonly before: ArchivePosition | null;
   readonly after: ArchivePosition | null;
 }
@@ -74,7 +74,7 @@ export function archivePositionsOf({ backups, pieces }: ArchiveContents): Archiv
   return [...backups.map(positionOfBackup), ...pieces.map(positionOfSegment)].sort(inLog);
 }
 
-/** Negative: the mark is before the target. */
+/** Negative: the position is before the target. */
 function compared(mark: ArchivePosition, target: RestoreTarget): number {
   if (target.kind === 'latest') return -1;
   return target.kind === 'time' ? mark.atUnixMs - target.atUnixMs : mark.revision - target.revision;
@@ -85,8 +85,8 @@ function includes(marks: readonly ArchivePosition[], target: RestoreTarget): boo
 }
 
 /**
- * The histories that a target does not mean. A time means the history that served then. A revision means the current history,
- * unless that has not reached it.
+ * The histories that a target does not refer to. A time refers to the history that was serving then. A revision refers
+ * to the current history, unless that history has not reached the revision.
  */
 function otherHistories(target: RestoreTarget, holdings: ArchiveContents): Set<string> {
   const { backups } = holdings;
@@ -111,24 +111,24 @@ function without<B extends Note, P extends ArchivedSegment>(
   return { backups: holdings.backups.filter(isKept), pieces: holdings.pieces.filter(isKept) };
 }
 
-/** The marks of the generation that served at the target, in the order of its log. Empty: none is known to have. */
+/** The positions of the generation that served at the target, in log order. Empty: no such generation is known. */
 export function generationAt(target: RestoreTarget, holdings: ArchiveContents): ArchivePosition[] {
   const marks = archivePositionsOf(without(otherHistories(target, holdings), holdings));
   const lastUnixMs = marks.reduce((last, { atUnixMs }) => Math.max(last, atUnixMs), 0);
-  // A generation that was abandoned has a high number, but took no write, and the one before it went on.
+  // An abandoned generation has a higher number but accepted no writes, and its predecessor continued.
   const mayBeLatest = (own: ArchivePosition[]) =>
     own[0]?.slot !== own.at(-1)?.slot || own.some(({ atUnixMs }) => atUnixMs === lastUnixMs);
   const generations = [...Map.groupBy(marks, ({ generationId }) => generationId)]
     .filter(([, own]) => (target.kind === 'latest' ? mayBeLatest(own) : includes(own, target)))
     .map(([id, own]) => ({ ...parseGenerationId(id), own, lastUnixMs: own.at(-1)?.atUnixMs ?? 0 }));
-  // A lost majority may have gone on beside its recovery, which supersedes it.
+  // A lost majority may have kept running during its recovery, but the recovered generation supersedes it.
   generations.sort(
     (a, b) => a.number - b.number || a.startedAtUnixMs - b.startedAtUnixMs || a.lastUnixMs - b.lastUnixMs,
   );
   return generations.at(-1)?.own ?? [];
 }
 
-/** `usable` is `all` without the files that were found to be bad. They still tell which generation and slot are meant. */
+/** `usable` is `all` without the bad files. Bad files still help to identify the target's generation and slot. */
 export function planReplayTo<B extends Note, P extends ArchivedSegment>(
   target: RestoreTarget,
   { all, usable }: { readonly all: ArchiveContents; readonly usable: ArchiveContents<B, P> },
@@ -137,7 +137,7 @@ export function planReplayTo<B extends Note, P extends ArchivedSegment>(
   const end =
     target.kind === 'latest' ? marks.at(-1) : possibleEnds(target, marks).find((mark) => compared(mark, target) >= 0);
   if (end === undefined) return noRoute(target, { all, usable });
-  // A backup of the very revision may be hours later, and have other users, roles and leases.
+  // A backup at exactly this revision may have been taken hours later, with different users, roles and leases.
   const before = target.kind === 'revision' ? { ...target, revision: target.revision - 1 } : target;
   for (const backup of new Set([before, target].map((upTo) => baseOf(upTo, end.generationId, usable)))) {
     const pieces = backup && segmentsTo({ target, end }, backup, usable.pieces);
@@ -146,7 +146,7 @@ export function planReplayTo<B extends Note, P extends ArchivedSegment>(
   return noRoute(target, { all, usable });
 }
 
-/** A mark that was dated in the future does not hold all writes up to its time. */
+/** A position with a timestamp in the future does not include all writes up to that time. */
 function possibleEnds(target: RestoreTarget, marks: readonly ArchivePosition[]): ArchivePosition[] {
   let earliestUnixMs = Infinity;
   const isDatedRight = ({ atUnixMs }: ArchivePosition) =>
@@ -157,7 +157,7 @@ function possibleEnds(target: RestoreTarget, marks: readonly ArchivePosition[]):
     .toReversed();
 }
 
-/** null: they do not reach the target. */
+/** null: the segments do not reach the target. */
 function segmentsTo<P extends ArchivedSegment>(
   { target, end }: { target: RestoreTarget; end: ArchivePosition },
   backup: Note,
@@ -172,12 +172,12 @@ function segmentsTo<P extends ArchivedSegment>(
   if (needed === -1) return null;
   const settledAt = target.kind === 'time' ? target.atUnixMs + IN_FLIGHT_MS : 0;
   const settled = steps.findIndex((mark, at) => at >= needed && mark.atUnixMs >= settledAt);
-  // An idle cluster sends many pieces without news.
+  // An idle cluster archives many segments without new entries.
   const hasNews = (segment: ArchivedSegment, at: number) => segment.lastSlot > (steps[at]?.slot ?? 0);
   return row.slice(0, settled === -1 ? undefined : settled).filter(hasNews);
 }
 
-/** No older backup gets further, because it needs the same pieces and more. */
+/** No older backup gets further, because it needs the same segments and more. */
 function baseOf<B extends Note>(
   target: RestoreTarget,
   generationId: string,

@@ -29,7 +29,7 @@ export interface RehearsalEvidence {
   /** What was restored. */
   readonly point: ArchivePosition;
   readonly nowUnixMs: number;
-  /** Sentences on files and hosts that could not be read. */
+  /** Warnings about files and hosts that could not be read. */
   readonly doubts: readonly string[];
   /** The names that each host sees. */
   readonly seen: readonly Record<'backups' | 'segments', readonly string[]>[];
