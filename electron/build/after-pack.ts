@@ -75,7 +75,7 @@ function nodeOfThisBuild(target: string): string {
   throw new Error(`${process.execPath} needs libraries of this computer. Build with a Node from the Node.js project.`);
 }
 
-/** electron-builder takes an Electron that it is given without looking at it. elf(5): `e_machine`. */
+/** electron-builder does not check the architecture of the Electron that it is given. See `e_machine` in elf(5). */
 async function refuseOtherElectron(program: string, architecture: string): Promise<void> {
   const file = await open(program);
   const { buffer } = await file.read(Buffer.alloc(2), 0, 2, 18).finally(() => file.close());

@@ -111,8 +111,8 @@ async function bundle(options: BuildOptions): Promise<OutputFile[]> {
 }
 
 /**
- * esbuild leaves other characters in comments and patterns. With a single one, V8 keeps the whole file in two bytes a
- * character, and an agent's start takes a fifth longer.
+ * esbuild leaves non-ASCII characters in comments and patterns. With a single one, V8 keeps the whole file in two bytes
+ * a character, and an agent's start takes a fifth longer.
  */
 async function buildInAscii(options: BuildOptions, wrap = async (text: string) => text): Promise<void> {
   const outputFiles = await bundle({ ...options, write: false });

@@ -1,4 +1,7 @@
-/** Where npm has put a package that this one needs. Plain JavaScript without dependencies: the launcher asks, too, on whatever Node there is. */
+/**
+ * Finds where npm has installed a dependency. Plain JavaScript without dependencies, because the launcher also calls
+ * it, on whichever Node version is installed.
+ */
 import { createRequire } from 'node:module';
 import { basename, dirname, join } from 'node:path';
 

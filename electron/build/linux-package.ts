@@ -55,7 +55,7 @@ const files = positionals.map((pair) => {
   const at = pair.lastIndexOf('=/');
   return { source: pair.slice(0, at), path: pair.slice(at + 1) };
 });
-/** From 0 (not at all) to 9. electron-builder reads it for its archives. */
+/** The compression level, from 0 (none) to 9. electron-builder uses the same variable for its archives. */
 const level = process.env['ELECTRON_BUILDER_COMPRESSION_LEVEL'] ?? '6';
 
 function run(program: string, words: readonly string[]): void {
@@ -127,7 +127,7 @@ function makeRpm(tree: string, work: string): void {
   };
   const defines = Object.entries(macros).flatMap(([name, value]) => ['--define', `${name} ${value}`]);
   const target = { amd64: 'x86_64', arm64: 'aarch64' }[given.architecture] ?? given.architecture;
-  // There is no section that installs, so nothing strips the hosts' runtimes, whose digests are pinned.
+  // The spec has no install section, so nothing strips the hosts' runtimes, whose digests are pinned.
   run('rpmbuild', ['-bb', '--quiet', '--target', target, '--buildroot', tree, ...defines, join(work, 'spec')]);
   copyFileSync(join(work, 'made.rpm'), given.package);
 }

@@ -25,7 +25,7 @@ function changePackageJson(change) {
 }
 
 const withoutPrepare = (/** @type {string} */ text) => text.replace(/^ *"prepare": .*\n/m, '');
-/** It is the same command as `prepack`, and stands before it. */
+/** `prepare` runs the same command as `prepack`, and is inserted before it. */
 const withPrepare = (/** @type {string} */ text) =>
   withoutPrepare(text).replace(/^( *)"prepack"(: .*\n)/m, '$1"prepare"$2$&');
 

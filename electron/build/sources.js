@@ -1,6 +1,6 @@
 /**
- * Whether `dist/` belongs to the sources as they are. Plain JavaScript without dependencies: the launcher asks it at each start, on
- * whatever Node there is.
+ * Checks whether `dist/` was built from the current sources. Plain JavaScript without dependencies, because the
+ * launcher calls it at each start, on whichever Node version is installed.
  */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';

@@ -57,7 +57,7 @@ export async function readBackupSecrets(given: OptionValues<typeof sourceOptions
   return { identity: await readAgeIdentity(given), login: await s3LoginOf(given) };
 }
 
-/** A path on this computer becomes absolute. What exists here counts first. */
+/** Makes a local path absolute. An existing local file takes precedence over other readings of the text. */
 export function resolveBackupLocation(typed: string): string {
   const isElsewhere = /^[a-z0-9-]+:\//.test(typed) || readBackupName(typed) !== null;
   return isElsewhere && !existsSync(typed) ? typed : localPath(typed);

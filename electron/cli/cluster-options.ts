@@ -1,4 +1,4 @@
-/** The options that describe a cluster and its settings. For one that exists, they must describe it as it is. */
+/** The options that describe a cluster and its settings. For an existing cluster, they must match it. */
 import { isDeepStrictEqual } from 'node:util';
 import { InvalidArgumentError, Option } from 'commander';
 import { formatList } from '../../cluster-node/shared/contract/common/wording.ts';
@@ -25,7 +25,7 @@ import { findHost, parseName } from './find.ts';
 import { commaListOption, parseOrThrow, portOption, repeatedOption } from './options.ts';
 import { readCertificateFiles } from './text-input.ts';
 
-/** Its value is the change that it asks for. */
+/** The option for a setting. Its parsed value is the requested change. */
 function settingOption(name: SettingName) {
   const { meaning, forms, show, isList } = settingTexts[name];
   const parse = (text: string, before?: SettingsChange): SettingsChange => {
@@ -79,7 +79,7 @@ export async function newClusterRequest(fleet: Fleet, name: string, given: Clust
   return given.clientCa ? { ...request, clientCas: await readCertificateFiles(given.clientCa) } : request;
 }
 
-/** Without what is in files. Throws UsageError. */
+/** Builds the request without reading the files that options name. Throws UsageError. */
 export function clusterRequestOf(fleet: Fleet, name: string, given: ClusterOptions): ClusterRequest {
   if (given.hosts === undefined)
     throw new UsageError(`there is no cluster ${name} yet. Select its hosts with --hosts a,b,c`);
@@ -93,7 +93,7 @@ export function clusterRequestOf(fleet: Fleet, name: string, given: ClusterOptio
   return { name, hostIds, peerPort, clientPort, place, dataFolders, settings: settingsChangeOf(given), ...ca };
 }
 
-/** Keyed by host id. A host's own folder counts before the one for all, whatever their order. */
+/** Keyed by host id. A host's own folder overrides the folder for all hosts, whatever their order. */
 function foldersOf(fleet: Fleet, hosts: readonly HostView[], texts: readonly string[]): Record<string, string> {
   const chosen = new Map<HostView | null, string>();
   for (const text of texts) {
@@ -174,7 +174,7 @@ export function refuseDifferences(fleet: Fleet, cluster: Existing, given: Cluste
 
 const namesOf = (hosts: readonly HostView[]): string => formatList(hosts.map(({ name }) => name));
 
-/** An engine of an earlier release would create the cluster without them. Throws UsageError. */
+/** An engine of an earlier release would create the cluster without the given CAs. Throws UsageError. */
 export function refuseIgnoredCas(client: EngineClient, given: ClusterOptions): void {
   refuseEarlierEngine(client, { '--ca': given.ca, '--client-ca': given.clientCa });
 }

@@ -18,7 +18,7 @@ import { storedCluster } from './find.ts';
 import { relaxClusterArgument } from './grammar/cluster-argument.ts';
 import type { ReadOnlyClient } from './reading-client.ts';
 
-/** An argument or option. Where its help says all, that text stands in its place. */
+/** An argument or option. If it needs only a help text, a plain string can be used instead. */
 interface Input {
   readonly about: string;
   /** `before`: the result of the last use of a repeated option. Throws InvalidArgumentError. */
@@ -68,7 +68,7 @@ type Arguments<Usage, A> = Usage extends `${infer First} ${infer Rest}`
 /** `flags`: the command's own options that were typed, such as "--yes". */
 export type CommandArgs<O> = OptionValues<O> & GlobalOptions & { readonly flags: readonly string[] };
 
-/** The engine's client, by what happens if the state folder is missing. */
+/** The kinds of engine client, keyed by what happens if the state directory is missing. */
 interface Clients {
   /** The command is refused. */
   existing: EngineClient;
@@ -80,7 +80,7 @@ interface Clients {
   none: undefined;
 }
 
-/** Adds itself to the program. */
+/** Registers a command with the program. */
 type Entry = (program: Command) => void;
 
 export function command<
@@ -95,7 +95,7 @@ export function command<
     readonly about: string;
     readonly args?: A;
     readonly options?: O;
-    /** Ends the help. */
+    /** Text at the end of the help. */
     readonly notes?: string;
     readonly engine?: E;
     /** See `EngineUse`. */
@@ -138,7 +138,7 @@ export function command<
   };
 }
 
-/** A word that further commands follow, such as "auth user". It must be added before them. */
+/** A parent of subcommands, such as "auth user". It must be registered before them. */
 export function commandGroup(path: string, about: string, notes?: string) {
   return (program: Command): Command => {
     const added = path.split(' ').reduce((above, word) => subcommand(above, word) ?? above.command(word), program);
@@ -164,7 +164,7 @@ function described<T extends Argument | Option>(one: T, given: string | Input = 
   return one;
 }
 
-/** An argument counts before an option of the same name. */
+/** An argument takes precedence over an option of the same name. */
 function givenTo(called: Command): object {
   const args = called.registeredArguments.map((one, at) => [one.name(), called.processedArgs[at]]);
   const typed = called.options.filter((one) => called.getOptionValueSource(one.attributeName()) === 'cli');

@@ -1,4 +1,4 @@
-/** The one way to ask before a change: a question at a terminal, an option in a script. */
+/** Asks for consent before a change: a question at a terminal, an option in a script. */
 import type { ClusterPlan } from '../contract/clusters.ts';
 import { consentToRestarts } from '../contract/consent.ts';
 import { describeDowngrade } from '../contract/downgrade.ts';
@@ -34,7 +34,7 @@ export type ConsentOptions = GlobalOptions & { readonly [_ in keyof typeof flags
 interface Mode {
   /** The options that give consent. */
   readonly by: readonly [keyof typeof flags, ...(keyof typeof flags)[]];
-  /** What happens without them in a script. All but `warn` end the command with exit code 2. */
+  /** What happens without these options in a script. All but `warn` end the command with exit code 2. */
   readonly otherwise: 'refuse' | 'warn' | 'show';
   /** A terminal is treated like a script. */
   readonly neverAsks?: boolean;
@@ -42,7 +42,7 @@ interface Mode {
   readonly lead?: string;
 }
 
-/** They differ because scripts rely on each as it was released. */
+/** The consent modes differ because scripts rely on each as it was released. */
 const modes = {
   question: { by: ['yes', 'confirm'], otherwise: 'refuse', lead: 'To confirm' },
   warning: { by: ['yes', 'confirm'], otherwise: 'warn' },
@@ -64,7 +64,7 @@ export interface ConsentRequest {
   readonly what?: string;
   /** The names of what is deleted. A person types each, and `--confirm` must have them all. */
   readonly names?: readonly string[];
-  /** Is asked in place of the usual question, and of the names. */
+  /** Replaces the usual question, and the prompt to type the names. */
   readonly question?: string;
   /** Prints the change. Called only if no option gives consent. */
   readonly show?: () => void;
@@ -140,7 +140,7 @@ export function printSteps(given: ConsentOptions, runs: readonly string[] = []):
   if (shouldPrintSteps(given) && runs.length > 0) printNote(...numberedLines(runs));
 }
 
-/** Like `printSteps`. The change's own call reports a wrong order, and a console of an earlier release shows no steps. */
+/** Like `printSteps`. The change's own call reports invalid input, and an older console shows no steps. */
 export async function printPlannedSteps(
   given: ConsentOptions,
   client: EngineClient,
@@ -152,7 +152,7 @@ export async function printPlannedSteps(
   for (const warning of warnings) printNote(`  note: ${warning}`);
 }
 
-/** Throws CommandFailure if there are any. */
+/** Throws CommandFailure if there are any refusals. */
 export function checkRefusals(
   { refusals, remedies, failure }: Pick<ChangePreview, 'refusals' | 'remedies' | 'failure'>,
   facts?: Partial<Failure>,
@@ -171,7 +171,7 @@ export async function confirmRestarts(given: ConsentOptions, cluster: ClusterVie
   await requireConsent(given, { what, mode: 'warning' });
 }
 
-/** Names what the plan of an existing cluster costs clients or data, asks unless that is agreed, and returns the consent. */
+/** Shows how a plan affects an existing cluster's clients or data, asks if necessary, and returns the consent. */
 export async function confirmPlan(given: ConsentOptions, cluster: ClusterView, plan: ClusterPlan) {
   if (hasRestarts(plan)) await confirmRestarts(given, cluster);
   const costs = plan.stopsWrites ? plan.warnings : (plan.losses ?? []);

@@ -40,7 +40,7 @@ function openLastingEngine(stateDir: string, { isDemo = false } = {}): Promise<E
   return openEngine(stateDir, { isDemo });
 }
 
-/** Its state folder is deleted at its end, so its engine stays for nobody. */
+/** The demo's state directory is deleted when it ends, so its engine is not kept running for other programs. */
 export async function runDemoConsole(stateDir: string): Promise<Omit<RunningConsole, 'failed'> & { engine: Engine }> {
   const engine = await openLastingEngine(stateDir, { isDemo: true });
   const server = await serveOn(0, stateDir, engine);

@@ -121,7 +121,7 @@ export async function withEngine<T>(
   return await withEngineOf(stateDir, work, { ...given, isRepeatable });
 }
 
-/** Like `withEngine`, but reads a missing state folder as an empty one. That one is thrown away, so `work` cannot write. */
+/** Like `withEngine`, but uses an empty, temporary state directory if there is none. So `work` cannot write. */
 export async function withEngineToRead<T>(
   given: EngineUse,
   work: (client: ReadOnlyClient) => Promise<T>,
@@ -186,7 +186,7 @@ async function withEngineOf<T>(
 let sudoPassword: string | null = null;
 export const keepSudoPassword = (password: string | null): void => void (sudoPassword = password);
 
-/** A host that does not answer now shows that where it is needed. */
+/** An unreachable host is ignored here. The step that needs the host reports the error. */
 export async function provideSudoPassword(
   client: EngineClient,
   { isMeant = (_host: HostView): boolean => true, isOnDemand = false },

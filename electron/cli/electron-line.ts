@@ -2,7 +2,7 @@
 
 /** A switch of the application: a command reads its reports, and restarts it. */
 export const STARTED_BY_COMMAND_SWITCH = 'synod-command-waits';
-/** A switch of the application: the start before this one drew nothing. */
+/** A command-line switch of the application, set if its previous start drew nothing. */
 export const NO_GPU_DRIVER_SWITCH = 'synod-without-driver';
 
 /** Lines on the application's standard output. An exit code would be lost when Electron crashes while it exits. */

@@ -24,7 +24,7 @@ import { NODE_BINARY_VARIABLE } from './resources.ts';
 const STARTING_MS = 15_000;
 /** If the application has not quit this long after it was asked to, it is killed. */
 const QUITTING_MS = { withWindow: 30_000, withoutWindow: 6000 };
-/** Number of characters kept from the end of its output, to find out why it failed. */
+/** Number of characters kept from the end of the application's output, to find out why it failed. */
 const KEPT_WORDS = 4000;
 /** A bad graphics driver causes hundreds of these lines a second, which would bury Synod's advice. */
 const CHROMIUM_LOG = /^\[[\d:/.]+:(ERROR|WARNING):/;
@@ -33,7 +33,7 @@ type Application = ChildProcessByStdio<null, Readable, Readable>;
 
 interface WindowEvents {
   readonly onDrawn: () => void;
-  /** The user was told that the window is late. This says how to use a browser instead. */
+  /** Called after the notice that the window is late. Explains how to use a browser instead. */
   readonly offerBrowser: () => void;
 }
 
@@ -120,7 +120,7 @@ async function findWindow(distDir: string, { offerBrowser }: WindowEvents) {
 function killIfStuck(child: Application, afterMs: number): void {
   const timer = setTimeout(() => {
     child.kill('SIGKILL');
-    // Its helpers may hang too, and keep these open.
+    // Electron's helper processes may hang too, and keep these pipes open.
     child.stdout.destroy();
     child.stderr.destroy();
   }, afterMs);

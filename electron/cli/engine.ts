@@ -1,6 +1,6 @@
 /**
  * Joins the state folder's engine, or opens one in this process that others may join. A command loads only the code for
- * the one that it does.
+ * the case that applies.
  */
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -84,7 +84,7 @@ async function join(stateDir: string, caller: EngineCaller): Promise<EngineHandl
 async function open(stateDir: string, caller: EngineCaller): Promise<EngineHandle> {
   const engine = await openEngine(stateDir, { isOnDemand: caller.isOnDemand ?? false });
   engine.callers.admit(caller);
-  // A folder that cannot hold a socket still serves one command after the other.
+  // If the directory cannot hold a socket, commands can still use it one at a time.
   const socket = await openEngineSocket(engine, stateDir, { isOfCommand: true }).catch(() => null);
   const close = shareUntilClosed(engine, socket, caller);
   // Closing the engine also ends steps that wait for a silent host.
@@ -118,7 +118,7 @@ export function shareUntilClosed(
   const stopHosting = registerSharedEngine({ hasGuests, leave: () => (closed ??= closeAfter(true)) });
   catchSignals();
   return async () => {
-    // Without a launcher this process is the command, so it must end when it is told to.
+    // Without a launcher this process is the command, so it must end when it gets a signal.
     closed ??= closeAfter(hasGuests() && (hasLauncher() || !wasSignalled()));
     await (stopped ?? closed);
   };

@@ -34,7 +34,7 @@ export async function storedCluster(client: ReadOnlyClient, nameOrId: string | u
   return findCluster(await refreshedFleet(client, clusterId), clusterId);
 }
 
-/** The fleet after this cluster's hosts were asked for a newer record. null: those of all clusters. */
+/** The fleet after this cluster's hosts were asked for a newer record. null: the hosts of all clusters. */
 export async function refreshedFleet(client: ReadOnlyClient, follow: string | null): Promise<FleetSnapshot> {
   const { fromMemory = [], ...fleet } = await client.fleet.get({ follow });
   for (const { name } of fleet.clusters.filter(({ clusterId }) => fromMemory.includes(clusterId)))

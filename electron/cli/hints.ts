@@ -32,7 +32,7 @@ function toRaise({ cluster, setting = 'quotaBytes', value }: Names): string[] {
 
 const NO_CLUSTER = 'CLUSTER';
 
-/** A cluster's store is configured. Any other is described by options of the typed command. */
+/** A cluster's backup destination is configured. Any other is described by options of the typed command. */
 function forStore(cluster: string, options: Record<string, string | true>): Hint[1] {
   const words = Object.entries(options).flatMap(([name, value]) => (value === true ? name : [name, value]));
   return cluster === NO_CLUSTER ? options : ['backup', 'configure', cluster, ...words];

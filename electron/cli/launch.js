@@ -23,8 +23,8 @@ const dist = existsSync(join(root, 'build.json')) ? root : join(root, 'dist');
 const firstParentPid = process.ppid;
 const ENDING = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 /**
- * The engine creates many short-lived objects. At most 16 MB save a tenth of its memory without costing time, and at least as much
- * saves a sixth of a command's start.
+ * The engine creates many short-lived objects. A maximum of 16 MB saves a tenth of its memory at no cost in time, and a
+ * minimum of 16 MB saves a sixth of a command's startup time.
  */
 const SEMI_SPACES = ['--min-semi-space-size=16', '--max-semi-space-size=16'];
 const say = (text) => process.stderr.write(`synod: ${text}\n`);
@@ -155,7 +155,7 @@ function runtime() {
 async function prepare({ build: wantsBuild }) {
   if (Number(process.versions.node.split('.')[0]) < 20)
     fail(`Node ${process.versions.node} is too old. Install 20 or later.`);
-  // Says at once if this Node is too old, where the installation brings no other.
+  // Fail early if this Node is too old, on platforms where the installation provides no other.
   if (process.platform !== 'linux') runtime();
   const isCheckout = existsSync(join(root, 'package-lock.json'));
   if (!isCheckout) return;

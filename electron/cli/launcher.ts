@@ -26,7 +26,7 @@ export const commandEnded: AbortSignal = ended.signal;
 
 export const hasLauncher = (): boolean => line !== null;
 
-/** Resolves at once, after Ctrl-Z when the command is continued, and never after its end. */
+/** Resolves immediately, or after Ctrl-Z once the command is resumed. Never resolves after the command has ended. */
 export async function waitUntilResumed(): Promise<void> {
   await held?.promise;
 }
@@ -46,7 +46,7 @@ export function connectToLauncher(onCtrlC: () => void): void {
     }
   });
   line.on('error', () => {});
-  // The launcher was killed. That is meant for the command.
+  // If the launcher is killed, the command must end too.
   line.on(
     'close',
     () => detachIfEngineShared(1) || process.kill(group === 'own' ? -process.pid : process.pid, 'SIGKILL'),

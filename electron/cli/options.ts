@@ -99,7 +99,7 @@ export function periodFromOptions({ from, to }: PeriodOptions, nowUnixMs = Date.
   return { fromUnixMs, toUnixMs };
 }
 
-/** The moment that an option names. Throws UsageError. */
+/** Parses the time given in an option. Throws UsageError. */
 export function parseTimeOption(flag: string, text: string): number {
   const unixMs = readTime(text, { nowUnixMs: Date.now() });
   if (typeof unixMs === 'number') return unixMs;

@@ -77,7 +77,7 @@ export async function flushOutput(): Promise<void> {
   await Promise.all(waiting.map((stream) => new Promise((resolve) => stream.write('', resolve))));
 }
 
-/** Gives up the standard streams. Node has no public way to do that, and keeps copies of a terminal's descriptors. */
+/** Gives up the standard streams. Node has no public API for that, and keeps copies of a terminal's descriptors. */
 export function releaseOutput(): void {
   isReleased = true;
   if (process.stdin instanceof Socket) process.stdin.destroy();

@@ -87,7 +87,7 @@ export function createProgram(version: string, output: OutputConfiguration): Com
     .option('--json', 'print one JSON object on stdout')
     .option('--sudo-password-stdin', 'read the sudo password from stdin, for hosts that require it')
     .exitOverride()
-    // Commander's own takes only one word, and no topics.
+    // Commander's built-in help command takes only one word, and no topics.
     .helpCommand(false)
     // Omits "[options]", which all commands have, to leave room for the descriptions.
     .configureHelp({

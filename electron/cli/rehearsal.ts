@@ -12,7 +12,7 @@ import { followReplay } from './restore-point.ts';
 import { observedCluster, observedFleet } from './observed.ts';
 import type { ReadOnlyClient } from './reading-client.ts';
 
-/** false: it names a single backup, or a local path that is no directory. */
+/** false: the text names a single backup, or a local path that is no directory. */
 export function isBackupDestination(typed: string): boolean {
   const location = resolveBackupLocation(typed);
   if (!isLocalPath(location)) return readBackupName(basename(location)) === null;

@@ -11,7 +11,7 @@ import { nodeTarget } from '../engine/state/computer/system.ts';
 
 const buildRecordSchema = z.object({ nodeBundle: z.object({ version: z.string() }) });
 
-/** `synod start` tells the window with it which Node to use, where no package has brought one. */
+/** `synod start` sets this variable to tell the desktop application which Node to use, if none is packaged. */
 export const NODE_BINARY_VARIABLE = 'SYNOD_NODE';
 
 /** `distDir`: `dist/`, or the folder of the packaged application. Throws if the build is incomplete. */
@@ -46,7 +46,7 @@ export function runtimeResources(distDir: string) {
   };
 }
 
-/** A Node that runs on this computer. Electron's own program is none, because it refuses to run scripts. */
+/** A Node that runs on this computer. Electron's own program is unusable, because it refuses to run scripts. */
 function ownNode(distDir: string): string {
   if (process.versions['electron'] === undefined) return process.execPath;
   const packaged = join(distDir, 'runtime/bin', executableName('node'));

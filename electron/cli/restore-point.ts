@@ -1,4 +1,4 @@
-/** The options of a restore to a moment, and the replay that makes a backup of it. */
+/** The options of a point-in-time restore, and the replay that creates a backup of the restore point. */
 import { statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { readBackupName } from '../../cluster-node/shared/contract/services/backups.ts';
@@ -32,7 +32,7 @@ export const restorePointOptions = {
 };
 type RestorePointValues = OptionValues<typeof restorePointOptions>;
 
-/** null: no moment is asked for. Throws UsageError. */
+/** null: no restore point was requested. Throws UsageError. */
 export function restoreTargetOf({ at, revision }: RestorePointValues): RestoreTarget | null {
   if (revision !== undefined) return { kind: 'revision', revision };
   if (at === undefined) return null;
@@ -42,7 +42,7 @@ export function restoreTargetOf({ at, revision }: RestorePointValues): RestoreTa
   return { kind: 'time', atUnixMs };
 }
 
-/** Options that mean the same time later, when "10m" does not. */
+/** Options with an absolute time, because a relative time such as "10m" changes its meaning. */
 export function absoluteTargetOptions({ kind }: RestoreTarget, { manifest }: ReplayedBackup): OptionOverrides {
   return kind === 'time' ? { '--at': new Date(manifest.createdAtUnixMs).toISOString() } : {};
 }
@@ -62,7 +62,7 @@ export function replaySourceOf(
   return { cluster, from: resolveBackupLocation(place) };
 }
 
-/** `place`: the store as it was typed. */
+/** `place`: the backup destination as it was typed. */
 export async function replayToRestorePoint(
   client: EngineClient,
   { place, ...wanted }: Pick<ReplayRequest, 'target' | 'into'> & { readonly place: string | undefined },

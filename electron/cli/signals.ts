@@ -1,6 +1,6 @@
 /**
  * Ctrl-C (SIGINT), a cancelled job (SIGTERM) and a closed terminal (SIGHUP) all interrupt a command. After the first of
- * them it may stop in order, and only another Ctrl-C ends it at once.
+ * them it may stop gracefully, and only another Ctrl-C ends it at once.
  */
 import { constants } from 'node:os';
 import { detachIfEngineShared } from './launcher.ts';
@@ -25,7 +25,9 @@ function take(signal: Ending): void {
   for (const handle of waiting) handle(signal);
 }
 
-/** One key press may arrive by several ways, however late. Each way counts for itself, and the highest count is true. */
+/**
+ * One Ctrl-C may arrive from several sources, with any delay. Each source counts separately; the highest count wins.
+ */
 function ctrlCSource(): () => void {
   let count = 0;
   let isSamePress = false;

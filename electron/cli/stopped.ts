@@ -1,4 +1,4 @@
-/** If writes have stopped, the commands of the engine's way out. */
+/** The commands that the engine recommends when writes have stopped. */
 import type { ClusterView } from '../contract/model.ts';
 import { commandLine } from './rerun-command.ts';
 import { hintsFor } from './hints.ts';

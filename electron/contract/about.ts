@@ -6,10 +6,10 @@ export const consoleInfoSchema = z.object({
   engineVersion: z.string(),
   /** Absolute path on the engine's computer. */
   stateFolder: z.string(),
-  /** The command that started it, or "the desktop application". */
+  /** The command that started the engine, or "the desktop application". */
   startedAs: z.string(),
   startedAtUnixMs: z.number(),
-  /** It exists only for a trial cluster, which the console then opens. */
+  /** The engine exists only for a trial cluster, which the console then opens. */
   isDemo: z.boolean().optional(),
 });
 export type ConsoleInfo = z.infer<typeof consoleInfoSchema>;

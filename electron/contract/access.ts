@@ -42,7 +42,7 @@ export type AccessState = z.infer<typeof accessStateSchema>;
 
 const name = z.string().min(1, 'specify a name').max(1024);
 export const accessChangeSchema = z.discriminatedUnion('kind', [
-  /** It adds the user root and gives it the role root, if it has to. `hasPassword`: that new user gets one. */
+  /** If necessary, also adds the user root with the role root. `hasPassword`: that new user gets a password. */
   z.object({ kind: z.literal('authEnable'), hasPassword: z.boolean() }),
   z.object({ kind: z.literal('authDisable') }),
   z.object({ kind: z.literal('userAdd'), user: name, hasPassword: z.boolean(), roles: z.array(name).max(100) }),
@@ -59,14 +59,14 @@ export type AccessChange = z.infer<typeof accessChangeSchema>;
 const callerSchema = z.object({
   client: clientSchema,
   calls: z.number(),
-  /** `limited`: it has permissions for some keys, and no call that the nodes noted was outside them. */
+  /** `limited`: the client has permissions for some keys, and all its recorded calls were within them. */
   verdict: z.enum(['refused', 'partlyRefused', 'limited', 'admitted']),
   reason: z.string(),
 });
 export type AffectedCaller = z.infer<typeof callerSchema>;
 
 const accessPreviewSchema = changePreviewSchema.extend({
-  /** Those who called in the last hour and whom the change concerns, the refused first. */
+  /** The affected clients that called in the last hour. Clients that would be refused come first. */
   callers: z.array(callerSchema),
 });
 export type AccessPreview = z.infer<typeof accessPreviewSchema>;
@@ -74,7 +74,7 @@ export type AccessPreview = z.infer<typeof accessPreviewSchema>;
 const questionSchema = z.object({ clusterId: clusterIdSchema, change: accessChangeSchema });
 export type AccessPreviewRequest = z.infer<typeof questionSchema>;
 
-/** bcrypt ignores the rest. */
+/** The length is limited because bcrypt ignores further bytes. */
 const passwordSchema = z
   .string()
   .min(1, 'specify a password')
@@ -96,7 +96,7 @@ const orderSchema = questionSchema
 export type AccessChangeRequest = z.infer<typeof orderSchema>;
 
 const certificateSchema = z.object({
-  /** `peer` and `server`: a node's, for the other nodes and for clients. `operator`: for clients without a user. */
+  /** `peer` and `server`: a node's certificates for peers and for clients. `operator`: for clients without a user. */
   kind: z.enum(['authority', 'peer', 'server', 'operator', 'user']),
   /** The node's or user's name, or the beginning of an authority's fingerprint. */
   name: z.string(),

@@ -26,7 +26,7 @@ const nodeIds = z.array(nodeIdSchema).min(1).max(31);
 /** Every action that changes a running cluster. */
 export const actionSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('nodeStart'), clusterId: clusterIdSchema, nodeId: nodeIdSchema }),
-  /** Starts them together: after a lost quorum no node can catch up alone. */
+  /** Starts the nodes together: after a lost quorum no node can catch up alone. */
   z.object({ kind: z.literal('nodesStart'), clusterId: clusterIdSchema, nodeIds }),
   z.object({ kind: z.literal('nodeStop'), clusterId: clusterIdSchema, nodeId: nodeIdSchema }),
   z.object({ kind: z.literal('nodeRestart'), clusterId: clusterIdSchema, nodeId: nodeIdSchema }),
@@ -64,7 +64,7 @@ const actionWordsSchema = z.object({
   title: z.string(),
   /** Button label: verb and object. */
   run: z.string(),
-  /** Id of the node, fault or cluster that it acts on. */
+  /** Id of the node, fault or cluster that the action acts on. */
   targetId: z.string(),
   /** `fault`: injects a fault. `danger`: deletes data. */
   tone: z.enum(['plain', 'fault', 'danger']),
@@ -90,7 +90,7 @@ const quorumFiguresSchema = z.object({
 /** What an action would do, computed from the latest observations, and again when the action runs. */
 export const actionConsequenceSchema = objectionsSchema.extend({
   words: actionWordsSchema,
-  /** What it mends, in one sentence. */
+  /** What the action repairs, in one sentence. */
   result: z.string().optional(),
   /** What will run on which host. */
   runs: z.array(z.object({ host: z.string(), what: z.string() })),
@@ -107,7 +107,7 @@ export const actionConsequenceSchema = objectionsSchema.extend({
   undo: z.string().nullable(),
   /** Links that the action cuts, for the diagram. */
   cutLinks: z.array(linkSchema),
-  /** To be given back with the order. Engines of earlier releases do not report this. */
+  /** Pass this back with the request. Engines of earlier releases do not report this. */
   consent: consentSchema.optional(),
 });
 export type ActionConsequence = z.infer<typeof actionConsequenceSchema>;

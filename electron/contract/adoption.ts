@@ -30,7 +30,7 @@ export const clusterAdoptionSchema = z.object({
   /** Sequence number and digest of the record. */
   sequence: z.number().int(),
   digest: z.string(),
-  /** Fingerprint of the authority that signed it. */
+  /** Fingerprint of the CA that signed the record. */
   authority: z.string(),
   /** This console knew the authority already, or the operator gave its fingerprint. */
   isAuthorityKnown: z.boolean(),
@@ -67,7 +67,7 @@ export type ClusterAdoption = z.infer<typeof clusterAdoptionSchema>;
 const recordedSchema = z.object({
   sequence: z.number().int(),
   title: z.string(),
-  /** Login and computer of the console that ran it. */
+  /** Login and computer of the console that ran the operation. */
   who: z.string(),
   /** Time on that console's clock. */
   startedAtUnixMs: z.number(),

@@ -18,9 +18,9 @@ const alertsViewSchema = z.object({
     z.object({
       name: z.string(),
       kind: z.enum(receiverKinds),
-      /** Where it is, without the path of a URL. */
+      /** The receiver's address, without the path of a URL. */
       target: z.string(),
-      /** The nodes that do not reach it now. */
+      /** The nodes that currently cannot reach the receiver. */
       failures: z.array(
         z.object({
           node: z.string(),
@@ -31,7 +31,7 @@ const alertsViewSchema = z.object({
       ),
     }),
   ),
-  /** Those in force. `host` null: the whole cluster. */
+  /** The active silences. `host` null: the whole cluster. */
   silences: z.array(z.object({ untilUnixMs: z.number(), host: z.string().nullable(), hostId: z.string().nullable() })),
   /** What any node reports. null: no node reports on its alerts. */
   firing: z.array(firingAlertSchema).nullable(),
@@ -40,5 +40,5 @@ const alertsViewSchema = z.object({
 });
 export type AlertsView = z.infer<typeof alertsViewSchema>;
 
-/** In a cluster's view. */
+/** The alert fields of a cluster's view. */
 export const alertViewFields = { alerts: alertsViewSchema.optional(), proxy: proxySchema.optional() };

@@ -51,7 +51,7 @@ const schemes = {
 export const SMTP_FORMS = 'smtp://HOST[:587] (STARTTLS), smtps://HOST[:465] or smtp+plain://HOST[:25]';
 type MailServer = Pick<MailReceiver, 'host' | 'port' | 'tls'>;
 
-/** null: it has none of the forms. */
+/** null: the text is in none of the accepted formats. */
 export function parseMailServer(text: string): MailServer | null {
   const [, scheme, bracketed, plain, port] = /^([a-z+]+:)\/\/(?:\[([^\]]+)\]|([^:/]+))(?::(\d+))?\/?$/.exec(text) ?? [];
   const known = Object.entries(schemes).find(([name]) => name === scheme)?.[1];
@@ -82,7 +82,7 @@ export const headerNameSchema = z
   );
 
 const common = {
-  /** Absent: its kind. */
+  /** Defaults to the receiver's kind. */
   name: receiverNameSchema.optional(),
   /** Authorities as PEM. */
   ca: authoritiesSchema.optional(),
@@ -150,13 +150,13 @@ export const alertChangeSchema = z.discriminatedUnion('kind', [
     forMs: boundedIntSchema(silenceBounds).nullable(),
     hostId: hostIdSchema.nullable(),
   }),
-  /** What is absent stays. `consoleUrl` null: messages link to the desktop application. */
+  /** Omitted fields are unchanged. `consoleUrl` null: messages link to the desktop application. */
   z.object({
     kind: z.literal('configure'),
     afterMs: boundedIntSchema(alertDelayBounds).optional(),
     consoleUrl: consoleUrlSchema.nullable().optional(),
   }),
-  /** Backups to S3 take it too. null: no proxy. */
+  /** Backups to S3 use this proxy too. null: no proxy. */
   z.object({ kind: z.literal('proxy'), proxy: newProxySchema.nullable() }),
 ]);
 export type AlertChange = z.infer<typeof alertChangeSchema>;

@@ -18,14 +18,14 @@ export const auditEntrySchema = z.object({
   who: z.string(),
   /** Missing: the entry is not in the log of a cluster's hosts. */
   signature: auditSignatureSchema.optional(),
-  /** It was read from the hosts, which keep no steps or commands. */
+  /** The entry was read from the hosts, which keep no steps or commands. */
   isOfOtherConsole: z.literal(true).optional(),
   /** The operator's reason. null: none given. */
   why: z.string().nullable(),
   /** Hash of the plan that was approved. null: none. */
   plan: z.string().nullable(),
   startedAtUnixMs: z.number(),
-  /** null: the console did not see it end. */
+  /** null: the console did not see the operation end. */
   endedAtUnixMs: z.number().nullable(),
   result: z.enum(['succeeded', 'failed', 'unknown']),
   /** One sentence. */
@@ -49,7 +49,7 @@ export const auditEntrySchema = z.object({
     z.object({
       host: z.string(),
       command: z.string(),
-      /** null: it never ran, or the console did not see it end. */
+      /** null: the command never ran, or the console did not see it end. */
       exitCode: z.number().int().nullable(),
       startedAtUnixMs: z.number(),
       tookMs: z.number(),

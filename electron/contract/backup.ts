@@ -9,14 +9,14 @@ import { backupChangeSchema, s3LoginSchema, scheduledBackupsSchema } from './sch
 
 /** How a backup was made from an earlier one and the log after it. */
 const replayedSchema = z.object({
-  /** The store. */
+  /** The backup destination that was read. */
   from: z.string(),
-  /** Name of the backup that it began with. */
+  /** Name of the backup that the replay began with. */
   backup: z.string(),
   pieces: z.number().int().min(0),
   /** When its last revision was made. null: that is not recorded. */
   revisionAtUnixMs: z.number().nullable(),
-  /** Sentences on files and places of the store that could not be used. */
+  /** Warnings about files and locations of the destination that could not be used. */
   doubts: z.array(z.string()),
 });
 
@@ -36,7 +36,7 @@ export const backupManifestSchema = z.object({
   createdAtUnixMs: z.number(),
   snapshotBytes: z.number().int().min(1),
   snapshotSha256: z.string().regex(/^[0-9a-f]{64}$/),
-  /** It was made for a restore to a moment. `createdAtUnixMs` is that moment. */
+  /** Set if the backup was made for a point-in-time restore. `createdAtUnixMs` is then the restore point. */
   replayed: replayedSchema.optional(),
 });
 export type BackupManifest = z.infer<typeof backupManifestSchema>;
@@ -83,12 +83,12 @@ export const takenBackupSchema = backupManifestSchema
   })
   .extend({
     path: z.string(),
-    /** It has what one node knew, so the last changes may be missing. */
+    /** The backup has only one node's local state, so the last changes may be missing. */
     isKnownOnly: z.boolean(),
     isEncrypted: z.boolean().optional(),
   });
 const listedBackupSchema = takenBackupSchema.extend({
-  /** A file is at its path now. Only verifying it tells whether it is whole. */
+  /** A file exists at the backup's path. Only verification shows whether it is intact. */
   isThere: z.boolean(),
   /** That file is too short to be this backup. */
   isCutOff: z.boolean().optional(),
@@ -111,7 +111,7 @@ export type RestoreRequest = z.infer<typeof restoreRequestSchema>;
 export const fetchRequestSchema = z.object({
   /** The name of a scheduled backup, the location of one of its copies, or a file on the engine's computer. */
   from: z.string().min(1).max(4096),
-  /** Needed for S3, unless it is the store of a cluster that is known here. */
+  /** Needed for S3, unless it is the destination of a cluster that is known here. */
   login: s3LoginSchema.optional(),
   /** The text of age's file with secret keys. It is not kept. */
   identity: z.string().max(65_536).optional(),
@@ -140,7 +140,7 @@ export const backupCalls = {
       }),
     )
     .output(operationStartedSchema),
-  /** The newest 100 that this console has taken, newest first. null: of all clusters. */
+  /** The newest 100 backups that this console has taken, newest first. null: of all clusters. */
   list: baseCall.input(z.object({ clusterId: clusterIdSchema.nullable() })).output(z.array(listedBackupSchema)),
   /** Lists a folder on the engine's computer. null: the home folder of the user who runs the engine. */
   browse: baseCall.input(z.object({ folder: localPathSchema.nullable() })).output(localFolderSchema),
@@ -154,11 +154,11 @@ export const backupCalls = {
   configure: baseCall
     .input(backupChangeSchema.extend({ clusterId: clusterIdSchema, why: z.string().max(500).nullable() }))
     .output(operationStartedSchema),
-  /** Lets a node take a scheduled backup now, and send it to the store. */
+  /** Lets a node take a scheduled backup now, and send it to the destination. */
   test: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(operationStartedSchema),
-  /** Looks on the cluster's hosts and in its store. */
+  /** Lists the scheduled backups on the cluster's hosts and at its destination. */
   scheduled: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(scheduledBackupsSchema),
-  /** Those of all clusters in a URL of S3, in `HOST:/FOLDER`, or in a folder on the engine's computer. */
+  /** Lists the backups of all clusters at an S3 URL, in `HOST:/FOLDER`, or in a folder on the engine's computer. */
   stored: baseCall
     .input(z.object({ location: fetchRequestSchema.shape.from, login: s3LoginSchema.optional() }))
     .output(scheduledBackupsSchema),

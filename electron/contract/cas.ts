@@ -19,7 +19,7 @@ export const certificateFilesSchema = z.array(fileSchema).max(MAX_CLIENT_CAS);
 
 /** A binary file becomes a PEM block, so that every file travels as text. */
 export function certificateFileText(bytes: Uint8Array): string {
-  // A sequence. Its length takes further bytes, except in a short key.
+  // Detect a DER sequence. Its length takes extra bytes, except in a short key.
   const [tag, length = 0] = bytes;
   const isDer = tag === 0x30 && (length >= 0x80 || length === bytes.length - 2);
   if (!isDer) return decodeText(bytes);
@@ -28,11 +28,11 @@ export function certificateFileText(bytes: Uint8Array): string {
 
 const authoritySchema = z.object({ subject: z.string(), fingerprint: z.string(), untilUnixMs: z.number() });
 
-/** `untilUnixMs`: the first end in its chain. `root`: the subject of the certificate that clients trust. */
+/** `untilUnixMs`: the earliest expiry in its chain. `root`: the subject of the certificate that clients trust. */
 const intermediateSchema = authoritySchema.extend({ root: z.string() });
 export type IntermediateView = z.infer<typeof intermediateSchema>;
 
-/** `signed` null: its request is not answered yet. */
+/** `signed` null: the CA's signing request has not been answered yet. */
 const storedCaSchema = z.object({ name: nameSchema, signed: intermediateSchema.nullable() });
 export type StoredCa = z.infer<typeof storedCaSchema>;
 
@@ -90,11 +90,11 @@ const clusterSchema = z.object({ clusterId: clusterIdSchema });
 
 export const caCalls = {
   list: baseCall.output(z.array(storedCaSchema)),
-  /** Makes a key that stays here, and returns a request (PKCS #10) for it. Asked again, it keeps the key. */
+  /** Creates a local key, and returns a signing request (PKCS #10) for it. A repeated call keeps the key. */
   request: baseCall.input(requestSchema).output(z.object({ request: z.string() })),
-  /** Keeps an intermediate, after a trial of what it signs. */
+  /** Stores an intermediate CA, after testing a certificate signed with it. */
   add: baseCall.input(importSchema).output(storedCaSchema),
-  /** Deletes it with its key. Clusters that are under it have their own copy. */
+  /** Deletes an intermediate CA and its key. Clusters that use it have their own copy. */
   remove: baseCall.input(z.object({ name: nameSchema })).output(z.void()),
   /** From this computer's files. It needs no node. */
   ofCluster: baseCall.input(clusterSchema).output(clusterTrustSchema),

@@ -17,7 +17,7 @@ import { incidentSchema, unixMsSchema } from './incidents.ts';
 import { clusterIdSchema, hostIdSchema, nodeIdSchema } from './model.ts';
 import { remediesSchema } from './remedies.ts';
 
-/** The last moment that a `Date` can hold. */
+/** The latest time that a `Date` can hold. */
 const LATEST_UNIX_MS = 8.64e15;
 const period = { fromUnixMs: z.number(), toUnixMs: z.number() };
 
@@ -30,15 +30,15 @@ export const nodeRecordingSchema = z.object({
   hostName: z.string(),
   samples: z.array(recordedSampleSchema),
   events: z.array(recordedEventSchema),
-  /** Who called: one for each five seconds with calls. Only if it was read `withTraffic`. */
+  /** Client traffic: one entry for each five seconds with calls. Only if requested with `withTraffic`. */
   traffic: z.array(clientTrafficSchema).optional(),
   readAtUnixMs: z.number(),
-  /** How its newest run ended. null: its process was running at `readAtUnixMs`, or it is unknown. */
+  /** How the node's newest run ended. null: its process was running at `readAtUnixMs`, or it is unknown. */
   lastRun: nodeRunEndSchema.nullable(),
   /** What the console saw of the running process at `readAtUnixMs`. A record that cannot be written lacks this. */
   present: z
     .object({
-      /** It does not answer. */
+      /** The node does not respond. */
       isSilent: z.boolean(),
       shortage: resourceShortageSchema.optional(),
       alarms: z.array(alarmSchema),
@@ -49,9 +49,9 @@ export const nodeRecordingSchema = z.object({
       certificatesExpireAtUnixMs: z.number().nullable(),
     })
     .optional(),
-  /** Its host was reporting to the console at `readAtUnixMs`. */
+  /** The node's host was reporting to the console at `readAtUnixMs`. */
   isHostReachable: z.boolean().optional(),
-  /** It was a member in the period, and has left the cluster since. */
+  /** The node was a member in the period, and has left the cluster since. */
   isRemoved: z.boolean().optional(),
   /** Why the record could not be read completely, and what to do. null: it was read. */
   problem: z.string().nullable(),
@@ -71,14 +71,14 @@ export const incidentFactsSchema = z.object({
   /** When the first certificate in the files of this console expires. */
   certificatesExpireAtUnixMs: z.number().nullable().optional(),
   keys: clusterKeysViewSchema.optional(),
-  /** As they were when the facts were gathered. */
+  /** The cluster's settings when the facts were gathered. */
   settings: capacitySettingsSchema.optional(),
   ...period,
   heartbeatMs: z.number(),
   electionTimeoutMs: z.number(),
-  /** They begin some minutes before the period, which shows what is usual. */
+  /** The recordings begin some minutes before the period, to provide a baseline. */
   nodes: z.array(nodeRecordingSchema),
-  /** What operators did, on any console. `kind` is that of the operation. */
+  /** What operators did, on any console. `kind` is the operation's kind. */
   acts: z.array(
     z.object({
       kind: z.string(),
@@ -118,11 +118,11 @@ export const causeFindingSchema = consideredSchema.extend({
   hostIds: z.array(hostIdSchema),
   evidence: z.array(causeEvidenceSchema),
   // Bundles of earlier releases lack the following fields.
-  /** false: it happened in the period, but does not account for what the sentence is about. */
+  /** false: the finding occurred in the period, but does not account for the main effect. */
   explains: z.boolean().optional(),
-  /** An injected fault did this, so it is no further cause. */
+  /** An injected fault caused this finding, so it is not a separate cause. */
   isConsequence: z.boolean().optional(),
-  /** It is routine or normal variation, so a summary omits it. */
+  /** The finding is routine or normal variation, so a summary omits it. */
   isOrdinary: z.boolean().optional(),
   /** What to do. */
   nextStep: z.string().optional(),
@@ -140,9 +140,9 @@ const signalChangeSchema = z.object({
   label: z.string(),
   /** `waiting`: the average number that waited. */
   unit: z.enum(['ms', 'ratio', 'count', 'waiting', 'perSecond', 'bytes', 'bytesPerSecond']).catch('count'),
-  /** The nodes on which it moved most, in words. The values are those of the one with the largest change. */
+  /** The nodes on which the signal changed most, in words. The values are from the node with the largest change. */
   node: z.string(),
-  /** The client that accounts for most of it, if that is known. */
+  /** The client that accounts for most of the change, if that is known. */
   client: z.string().nullable(),
   before: z.number(),
   during: z.number(),
@@ -177,7 +177,7 @@ const incidentReportSchema = z.object({
   timeline: z.array(
     z.object({ atUnixMs: unixMsSchema, kind: z.enum(['cause', 'effect', 'event', 'recovery']), text: z.string() }),
   ),
-  /** The series of the charts that prove it. */
+  /** The series of the charts that support the explanation. */
   series: z.array(z.string()),
   // Reports of earlier releases lack the following fields.
   /** The strongest first. */
@@ -203,7 +203,7 @@ export const incidentExplanationSchema = z.object({
   ruledOut: z.array(consideredSchema),
   /** What the figures do not tell, in sentences. */
   notKnown: z.array(z.string()),
-  /** For the records that could not be read. */
+  /** Remedies for the flight records that could not be read. */
   remedies: remediesSchema,
 });
 export type IncidentExplanation = z.infer<typeof incidentExplanationSchema>;
@@ -239,7 +239,7 @@ export const postMortemSchema = z.object({
 export type PostMortem = z.infer<typeof postMortemSchema>;
 
 export const causeCalls = {
-  /** That of a closed incident is stored. null: the flight records cannot explain this incident. */
+  /** A closed incident's post-mortem is stored. null: the flight records cannot explain this incident. */
   postMortem: baseCall
     .input(z.object({ incidentId: z.number().int(), timeZone: explainRequestSchema.shape.timeZone }))
     .output(postMortemSchema.nullable()),

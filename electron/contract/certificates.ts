@@ -5,7 +5,7 @@ import type { Remedy } from './remedies.ts';
 export { RENEW_CERTIFICATES_BEFORE_MS } from '../../cluster-node/shared/contract/common/conditions.ts';
 
 export const clusterKeysViewSchema = z.object({
-  /** `onlyHere`: it was never exported or imported. `missing`: the newest authority's key is not here. */
+  /** `onlyHere`: the key was never exported or imported. `missing`: the newest authority's key is not here. */
   authorityKey: z.enum(['onlyHere', 'copied', 'missing']),
   /**
    * `paused`: both authorities are trusted while clients move. `keepsFormer`: likewise, and the key of the other one is

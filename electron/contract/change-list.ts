@@ -26,7 +26,7 @@ const filteredSchema = sourceSchema.extend({
   match: patternsSchema.optional(),
 });
 
-/** `upTo` null: from the newest on. Otherwise `next` of the page before. */
+/** `upTo` null: start at the newest change. Otherwise the previous page's `next`. */
 const changesRequestSchema = filteredSchema.extend({
   upTo: revisionSchema.nullable(),
   limit: z.number().int().min(1).max(1000),
@@ -44,7 +44,7 @@ const activityRequestSchema = filteredSchema.extend({ bucketMs: z.number().int()
 export type ActivityRequest = z.infer<typeof activityRequestSchema>;
 
 const writeActivitySchema = readResultSchema.extend({
-  /** Oldest first, without the empty ones. Each begins at a multiple of `bucketMs`. */
+  /** Oldest first, without the empty buckets. Each begins at a multiple of `bucketMs`. */
   buckets: z.array(activityBucketSchema),
   /** The change that deleted the most keys. null: none deleted any. */
   largest: listedChangeSchema.nullable(),
@@ -60,7 +60,7 @@ export const changeListCalls = {
   activity: baseCall.input(activityRequestSchema).output(writeActivitySchema),
   /** The revision that the cluster had at a time. Fails with `noSuchRevision` if that is not known. */
   revisionAt: baseCall.input(revisionTimeSchema).output(readResultSchema),
-  /** How far the archived log is loaded for a call that is waiting for it. null: none is. */
+  /** The progress of loading the archived log for a waiting call. null: no call is waiting. */
   archiveProgress: baseCall
     .input(sourceSchema.pick({ clusterId: true }))
     .output(z.object({ text: z.string(), fraction: z.number().nullable() }).nullable()),

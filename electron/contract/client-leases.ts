@@ -39,7 +39,9 @@ export type RevocationStep = z.infer<typeof stepSchema>;
 
 export const clientLeaseCalls = {
   previewRevokeBy: baseCall.input(questionSchema).output(revocationPreviewSchema),
-  /** Revokes one batch. It is safe to repeat. The last step fails with `consentOutdatedError` if previewed leases had to stay. */
+  /**
+   * Revokes one batch. It is safe to repeat. The last step fails with `consentOutdated` if previewed leases were kept.
+   */
   revokeBy: baseCall.input(stepSchema).output(progressSchema),
 };
 

@@ -9,7 +9,7 @@ const periodSchema = z
   .object({ fromUnixMs: time, toUnixMs: time })
   .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs <= toUnixMs, 'the period must not end before it starts');
 
-const ofNodes = z.object({ clusterId: clusterIdSchema, /** Default: all. */ nodeId: nodeIdSchema.optional() });
+const ofNodes = z.object({ clusterId: clusterIdSchema, /** Default: all nodes. */ nodeId: nodeIdSchema.optional() });
 /** Without a period: about the last minute, as the running nodes count it. With one: from their flight records. */
 const trafficQuerySchema = ofNodes.extend({ period: periodSchema.optional() });
 export type TrafficQuery = z.infer<typeof trafficQuerySchema>;
@@ -35,6 +35,6 @@ export type PrefixSizesReport = z.infer<typeof prefixSizesReportSchema>;
 export const clientCalls = {
   /** A node that does not answer is named in `notKnown`. */
   traffic: baseCall.input(trafficQuerySchema).output(trafficReportSchema),
-  /** One node, a follower if possible, goes through all its keys. */
+  /** One node, a follower if possible, scans all its keys. */
   sizes: baseCall.input(ofNodes).output(prefixSizesReportSchema),
 };

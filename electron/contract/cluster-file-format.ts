@@ -37,7 +37,7 @@ import {
   settingTexts,
 } from './settings.ts';
 
-/** A written file holds its bundles of authorities. */
+/** Large, because a generated file includes its CA bundles. */
 export const MAX_CLUSTER_FILE_CHARACTERS = 1_000_000;
 const MAX_HOSTS = 31;
 
@@ -106,7 +106,7 @@ const hostEntry = z
       .string()
       .min(1)
       .max(4096)
-      // Plans and failures show the path.
+      // Reject a pasted secret, because plans and failures show the path.
       .refine((path) => !/\n|-----BEGIN/.test(path), 'specify the path of the key, not the key itself')
       .optional()
       .describe('Path to the private key. A relative path is resolved from the directory of this file.'),

@@ -32,7 +32,7 @@ const clusterFilePlanSchema = objectionsSchema.extend({
   clusterId: clusterIdSchema.nullable(),
   /** Hosts that `addHosts` must bring into the fleet first. Only then can the steps on them be checked. */
   newHosts: z.array(z.object({ name: nameSchema, login: z.string(), fingerprint: z.string().nullable() })),
-  /** In their order. Without steps and new hosts, there is nothing to do. */
+  /** In execution order. Without steps and new hosts, there is nothing to do. */
   steps: z.array(clusterFileStepSchema),
   /** Each file that a secret was read from. */
   secretFiles: z.array(secretFileSchema).optional(),
@@ -56,7 +56,7 @@ export function describeSecretFiles({ secretFiles = [] }: ClusterFilePlan): stri
   );
 }
 
-/** Those that read a file fail with `badClusterFile`. */
+/** Calls that read a file fail with `badClusterFile`. */
 export const clusterFileCalls = {
   /** The wanted state as YAML, without secrets. Contacts no host. */
   write: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(z.object({ text: z.string() })),
@@ -68,11 +68,11 @@ export const clusterFileCalls = {
    * added, and the call fails.
    */
   addHosts: baseCall.input(clusterFileInputSchema).output(z.object({ waiting: z.array(hostViewSchema) })),
-  /** Runs the steps in turn and under one lock, each as an operation of its own. The same file again continues. */
+  /** Runs the steps in order under one lock, each as its own operation. Applying the same file again resumes. */
   apply: baseCall
     .input(
       clusterFileInputSchema.extend({
-        /** The hash of the plan that was shown. Refused if the plan is another one now. */
+        /** The hash of the plan that was shown. Refused if the plan has changed since. */
         plan: z.string().max(64),
         /** Must repeat each name in `deletes`. */
         confirmNames: z.array(z.string().max(100)).max(100),

@@ -40,7 +40,7 @@ export const clusterPlanSchema = objectionsSchema.extend({
   ),
   /** What will be installed on the hosts, one line each. */
   puts: z.array(z.string()),
-  /** With all nodes working. Risks are among the warnings too. Missing: the hosts have no labels. */
+  /** Fault tolerance with all nodes working. Risks are warnings too. Missing: the hosts have no labels. */
   survival: z.array(domainToleranceSchema).optional(),
   /** Identifies the plan: a hash of the hosts' observed and desired state. null when there are refusals. */
   hash: z.string().nullable(),
@@ -48,7 +48,7 @@ export const clusterPlanSchema = objectionsSchema.extend({
   hosts: z.array(hostPlanSchema),
   /** Missing when there are refusals, and from engines of earlier releases. */
   runs: changePreviewSchema.shape.runs.optional(),
-  /** Its restarts may take the quorum although there are three voters or more. The consent must accept that. */
+  /** The restarts may lose the quorum, even with three or more voters. The consent must accept that. */
   stopsWrites: z.boolean().optional(),
   /** Number of steps on all hosts. 0: nothing to do. */
   changes: z.number().int(),
@@ -95,7 +95,7 @@ const configureRequestSchema = timeoutsSchema.extend({
 });
 export type ConfigureRequest = z.infer<typeof configureRequestSchema>;
 
-/** It names files, too. It cannot be the console's name, which has a colon. */
+/** The user name is also used in file names. It cannot be the console's name, which contains a colon. */
 export const certificateUserSchema = z
   .string()
   .regex(/^\w[\w.@-]{0,63}$/, 'use up to 64 letters, digits and _ . @ -, starting with a letter or digit');

@@ -30,7 +30,7 @@ export const restoreConsentSchema = z.object({
   nodeIds: z.array(nodeIdSchema),
   /** Names of the hosts that do not answer, and whose nodes keep the old data for now. */
   away: z.array(z.string()),
-  /** It only finishes an interrupted restore, and keeps what was written since. */
+  /** The restore only finishes an interrupted restore, and keeps what was written since. */
   continues: z.boolean(),
 });
 export type RestoreConsent = z.infer<typeof restoreConsentSchema>;
@@ -46,20 +46,20 @@ export const recoveryConsentSchema = z.object({
   away: z.array(nodeIdSchema),
   /** The member slots whose disks are not used, because logs differ. Missing: none. */
   unused: z.array(count).optional(),
-  /** It only finishes an interrupted recovery. */
+  /** The call only finishes an interrupted recovery. */
   continues: z.boolean(),
 });
 export type RecoveryConsent = z.infer<typeof recoveryConsentSchema>;
 
-/** The one consent of the engine. The calls of restores and recoveries translate theirs to it and back. */
+/** The engine's internal form of consent. Restore and recovery calls convert their own forms to and from it. */
 export const engineConsentSchema = consentSchema.extend({
   generation: z.number().int(),
-  /** Only of a restore or recovery, which stops all nodes. `away` has names of hosts or ids of nodes. */
+  /** Only for a restore or recovery, which stops all nodes. `away` has names of hosts or ids of nodes. */
   data: z
     .object({
       away: z.array(z.string()),
       continues: z.boolean(),
-      /** What a restore brings. */
+      /** Identifies the data to restore. */
       source: z.string().optional(),
       /** What a recovery keeps. */
       kept: recoveryConsentSchema.pick({ keptUpTo: true, lostSlots: true, isComplete: true, unused: true }).optional(),

@@ -11,7 +11,7 @@ export const healthSchema = z.object({
   headline: z.string(),
   /** How many nodes may fail, which are missing, and what else was found. */
   detail: z.string(),
-  /** The same as a list. Engines of earlier releases do not report this. */
+  /** `detail` as a list. Engines of earlier releases do not report this. */
   points: z.array(z.string()).optional(),
   /** For clients that are not served, and for certificates. */
   remedies: remediesSchema,
@@ -22,7 +22,7 @@ export const healthSchema = z.object({
 export const diagnosisSchema = z.object({
   kind: z.enum(diagnosisKinds).catch('alarm'),
   level: z.enum(['warn', 'bad']),
-  /** The nodes that have it. Empty: it is no node's fault. */
+  /** The affected nodes. Empty: no node is at fault. */
   nodeIds: z.array(z.string()),
   /** One sentence that names the nodes and their hosts. */
   cause: z.string(),
@@ -31,7 +31,7 @@ export const diagnosisSchema = z.object({
 });
 export type Diagnosis = z.infer<typeof diagnosisSchema>;
 
-/** Nothing is wrong now, so the health does not count it. A kind of a later release is read as the milder one. */
+/** A future risk, which does not affect the health. An unknown kind from a later release is read as the milder kind. */
 export const cautionSchema = diagnosisSchema.omit({ level: true }).extend({
   kind: z
     .enum([
@@ -52,7 +52,7 @@ export type Caution = z.infer<typeof cautionSchema>;
 export const managedChangeSchema = z.object({
   state: z.enum(['running', 'blocking', 'interrupted', 'unapplied', 'maintenance']).catch('interrupted'),
   text: z.string(),
-  /** The first continues it, or ends the maintenance. `abandonChange` follows where that is possible. */
+  /** The first remedy continues the change, or ends the maintenance. `abandonChange` follows where that is possible. */
   remedies: remediesSchema,
 });
 
@@ -60,6 +60,6 @@ export const managedChangeSchema = z.object({
 export const recommendedStepSchema = z.object({
   nextStep: z.string(),
   remedies: remediesSchema,
-  /** It is the cluster's `change`. */
+  /** The step concerns the cluster's `change`. */
   isOfChange: z.boolean(),
 });

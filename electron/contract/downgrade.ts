@@ -1,7 +1,7 @@
 /** A change that takes nodes back to an earlier release. It needs a confirmation of its own. */
 import * as z from 'zod';
 
-/** Without its build: 0.6.0. */
+/** A version without its build suffix: 0.6.0. */
 const version = z.string().regex(/^\d+\.\d+\.\d+$/);
 
 export const downgradeSchema = z.object({ from: version, to: version });
@@ -13,7 +13,7 @@ export const acceptDowngrade = downgradeSchema.optional();
 const versionOf = (release: string) => /^\d+\.\d+\.\d+/.exec(release)?.[0] ?? null;
 const compare = (a: string, b: string) => a.localeCompare(b, 'en', { numeric: true });
 
-/** What it means to install `release` over these. Another build of the same version is no downgrade. */
+/** The downgrade, if any, from the `present` releases to `release`. Another build of the same version is not one. */
 export function downgradeTo(release: string, present: readonly string[]): Downgrade | undefined {
   const to = versionOf(release);
   const from = present

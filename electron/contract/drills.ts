@@ -44,10 +44,10 @@ export const drillInputSchema = z.object({
   text: z.string().max(MAX_DRILL_CHARACTERS),
   /** What messages call the file. */
   source: z.string().max(4096),
-  /** Targets, times and the load are drawn from it. */
+  /** The random seed for targets, times and load. */
   seed: z.number().int().min(0).max(MAX_SEED),
   clusterId: clusterIdSchema,
-  /** Those of a preview, so that its limits hold. Default: as they are now. */
+  /** The latencies from a preview, so that its limits apply. Default: the current latencies. */
   latencies: latenciesSchema.optional(),
 });
 export type DrillInput = z.infer<typeof drillInputSchema>;
@@ -66,7 +66,7 @@ const drillRequestSchema = drillInputSchema.extend({
 export type DrillRequest = z.infer<typeof drillRequestSchema>;
 
 const simulationRequestSchema = drillInputSchema.omit({ clusterId: true }).extend({
-  /** A model of a real cluster, or so many nodes with default settings. */
+  /** A model of a real cluster, or the given number of nodes with default settings. */
   on: z.union([
     z.object({ clusterId: clusterIdSchema }),
     z.object({ nodes: z.number().int().min(1).max(MAX_SIMULATED_NODES) }),
@@ -90,7 +90,7 @@ const entrySchema = z.object({
   about: z.string(),
   /** The allowed words, or an example. Empty: further entries follow, or free text. */
   values: z.array(z.string()).readonly(),
-  /** The names of these are values too. */
+  /** The names of the nodes or hosts are valid values too. */
   names: z.enum(['nodes', 'hosts']).optional(),
   isOptional: z.boolean().optional(),
 });
@@ -123,7 +123,7 @@ const drillPreviewSchema = objectionsSchema.extend({
   stopsWrites: z.string().nullable(),
   /** Says which step deletes a node, so that it needs `confirmName`. null: none does. */
   deletesData: z.string().nullable(),
-  /** Its rate and value size, if the file sets a load. */
+  /** The load's rate and value size, if the file sets a load. */
   load: z.string().optional(),
   /** Which steps disturb the network in the kernel, and which inside the node: a sentence for each. */
   layers: z.array(z.string()).optional(),
@@ -131,7 +131,7 @@ const drillPreviewSchema = objectionsSchema.extend({
   probes: z.array(z.string()).optional(),
   /** These need `allowCommands`. `host` null: this computer. */
   commands: z.array(z.object({ probe: z.string(), host: z.string().nullable(), command: z.string() })).optional(),
-  /** The commands of steps, which need it too. `on` is a host or a node, as the file names it. */
+  /** The commands of steps, which also need `allowCommands`. `on` is a host or a node, as the file names it. */
   stepCommands: z.array(z.object({ on: z.string(), run: z.string(), undo: z.string() })).optional(),
 });
 export type DrillPreview = z.infer<typeof drillPreviewSchema>;
@@ -157,13 +157,13 @@ export type CounterexampleCall = z.infer<typeof counterexampleCallSchema>;
 export const probeSummarySchema = z.object({ name: z.string(), longestBadMs: z.number().nullable() });
 
 const probeMetricsSchema = probeSummarySchema.extend({
-  /** The longest time in which it was bad or could not be asked. */
+  /** The longest time in which the probe failed or could not be run. */
   longestNotGoodMs: z.number(),
   totalBadMs: z.number(),
   attempts: z.number().int(),
   /** null: the drill still runs. */
   afterHealing: z.enum(['good', 'bad', 'unknown']).nullable(),
-  /** The longest ones, in the order of time. `detail`: what the first attempt found. */
+  /** The longest outages, oldest first. `detail`: what the first attempt found. */
   outages: z.array(
     z.object({ state: z.enum(['bad', 'unknown']), fromMs: z.number(), toMs: z.number(), detail: z.string() }),
   ),
@@ -189,7 +189,7 @@ const diskAfterBootSchema = z.object({
   /** Places before the end that are newly damaged. */
   damages: z.number().nullable(),
   holds: z.boolean().nullable(),
-  /** The drives under its data. Empty: unknown. */
+  /** The drives under the node's data. Empty: unknown. */
   drives: z.array(z.object({ device: z.string(), model: z.string().nullable(), serial: z.string().nullable() })),
 });
 export type DiskAfterBoot = z.infer<typeof diskAfterBootSchema>;
@@ -287,11 +287,11 @@ export const drillReportSchema = drillRunSchema.extend({
   endedAtUnixMs: z.number(),
   /** How the clients reached each node. Missing in reports of earlier releases. */
   clientWays: z.array(z.object({ node: z.string(), way: z.enum(['direct', 'ssh']) })).optional(),
-  /** Its steps were aborted. A broken guarantee makes the verdict `fail` nevertheless. */
+  /** The drill's steps were aborted. A broken guarantee makes the verdict `fail` nevertheless. */
   wasAborted: z.boolean().optional(),
   /** What was checked after the last step. `holds` false: it was not seen. */
   healing: z.array(z.object({ text: z.string(), holds: z.boolean() })),
-  /** A text says why there is none. */
+  /** A string explains why there is no prediction. */
   prediction: z.union([drillPredictionSchema, z.string()]),
   /** The last run of a drill with this name on this cluster. */
   previous: drillRunSchema
@@ -332,7 +332,7 @@ export type DrillPage = z.infer<typeof drillPageSchema>;
 const liveDrillSchema = drillMetricsSchema.pick({ writes: true, errors: true, writeGapMs: true }).extend({
   /** Time since the last acknowledged write. */
   gapMs: z.number(),
-  /** Those that can be judged before the end, by the figures so far. */
+  /** The expectations that can be judged before the end, by the figures so far. */
   expectations: z.array(drillExpectationSchema),
   chart: drillPictureSchema,
   probeCharts: z.array(drillPictureSchema).optional(),
@@ -361,7 +361,7 @@ export const drillCalls = {
   run: baseCall.input(drillRequestSchema).output(operationStartedSchema),
   /** Runs the drill in the simulator. No host is touched. */
   simulate: baseCall.input(simulationRequestSchema).output(drillPredictionSchema),
-  /** null: its clients do not work now. */
+  /** null: the drill's clients are not running. */
   live: baseCall.input(ofRun).output(liveDrillSchema.nullable()),
   /** Newest first. Only the last 100 are kept. */
   reports: baseCall.input(z.object({ clusterId: clusterIdSchema.nullable() })).output(z.array(listedRunSchema)),

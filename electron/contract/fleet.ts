@@ -16,13 +16,16 @@ export const fleetSnapshotSchema = z.object({
 export type FleetSnapshot = z.infer<typeof fleetSnapshotSchema>;
 
 export const fleetCalls = {
-  /** The result of `get`, now and after each change, at most every `intervalMs` (default: 250). Read it with `wholes`. */
+  /**
+   * The result of `get`, now and after each change, at most every `intervalMs` (default: 250). Read it with
+   * `fromJsonDiffs`.
+   */
   changes: baseCall
     .input(z.object({ intervalMs: z.number().int().min(250).max(60_000).optional() }).nullish())
     .output(eventIterator(jsonDiffSchema)),
   /**
    * `follow`: the name or id of a cluster whose hosts are asked for a newer record first. null: all clusters.
-   * `fromMemory`: the ids of those of which no host has answered.
+   * `fromMemory`: the ids of the clusters for which no host has answered.
    */
   get: baseCall
     .input(z.object({ follow: z.string().nullish() }).nullish())

@@ -55,7 +55,7 @@ export type FaultPeriodsQuery = z.infer<typeof faultPeriodsQuerySchema>;
 export const chartMarkSchema = z.object({
   title: z.string(),
   fromUnixMs: z.number(),
-  /** null: it may still go on. */
+  /** null: the event may still be in progress. */
   toUnixMs: z.number().nullable(),
 });
 export type ChartMark = z.infer<typeof chartMarkSchema>;
@@ -96,9 +96,9 @@ export const prometheusUrlSchema = z
   });
 
 const memberTenureSchema = z.object({
-  /** Missing: it was there from the beginning. */
+  /** Missing: the node was a member from the beginning. */
   joinedAtUnixMs: z.number().optional(),
-  /** Missing: it is still there. */
+  /** Missing: the node is still a member. */
   leftAtUnixMs: z.number().optional(),
 });
 export type MemberTenure = z.infer<typeof memberTenureSchema>;

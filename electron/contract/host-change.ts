@@ -27,7 +27,7 @@ export const hostChangeSchema = z.object({
   secret: z.string().min(1).optional(),
   /** Expected host key, when none is known yet. A key that differs from a known one is refused anyway. */
   fingerprint: z.string().optional(),
-  /** Those of the preview. */
+  /** The consents that the preview returned. */
   consents: z.array(consentSchema).max(1000).optional(),
 });
 export type HostChange = z.infer<typeof hostChangeSchema>;
@@ -37,7 +37,7 @@ export const hostChangePreviewSchema = changePreviewSchema.extend({
   stopsWrites: z.boolean(),
   /** Absent: the engine is of an earlier release. */
   restartsNodes: z.boolean().optional(),
-  /** One for each cluster whose nodes restart, to be given back with the order. Likewise. */
+  /** One for each cluster whose nodes restart, to pass back with the request. Absent for earlier releases. */
   consents: z.array(consentSchema).optional(),
 });
 export type HostChangePreview = z.infer<typeof hostChangePreviewSchema>;

@@ -17,9 +17,9 @@ export const healthReasonSchema = z.object({
   level: z.enum(['warn', 'bad']),
   /** Such as "disk /srv/data", "memory" or "drive /dev/sda". */
   subject: z.string(),
-  /** The figure of the host's row that it is about. */
+  /** The figure of the host's row that this reason is about. */
   figure: z.enum(['clockOffset', 'cpu', 'memory', 'diskSpace']).optional().catch(undefined),
-  /** The network card that it is about. */
+  /** The affected network card. */
   card: z.string().optional(),
   text: z.string(),
   nextStep: z.string(),
@@ -52,7 +52,7 @@ export const hostHealthSummarySchema = z.object({
   /** Time on the engine's clock. null: the host does not answer. */
   sampledAtUnixMs: z.number().nullable(),
   hottestCelsius: z.number().nullable(),
-  /** The worst level among its drives. null: no drive is known. */
+  /** The worst level among the host's drives. null: no drive is known. */
   driveLevel: z.enum(['ok', 'warn', 'bad']).nullable(),
 });
 export type HostHealthSummary = z.infer<typeof hostHealthSummarySchema>;
@@ -64,9 +64,9 @@ const hardwareMonitoringSchema = z.object({
   nodeId: nodeIdSchema,
   node: z.string(),
   cluster: z.string(),
-  /** Its cluster has a receiver that gets messages. */
+  /** The node's cluster has a receiver that gets messages. */
   sendsAlerts: z.boolean(),
-  /** null: it does not answer, or runs an earlier release. */
+  /** null: the node does not answer, or runs an earlier release. */
   report: hostReportSchema.nullable(),
 });
 export type HardwareMonitoring = z.infer<typeof hardwareMonitoringSchema>;
@@ -89,7 +89,7 @@ export function describeMonitoring({ node, cluster, sendsAlerts, report }: Hardw
 export const hostHealthSchema = hostHealthSummarySchema.extend({
   disks: z.array(diskSampleSchema.extend({ forecast: diskForecastSchema })),
   hardware: hardwareSchema.nullable(),
-  /** null when `hardware` is. */
+  /** null if `hardware` is null. */
   hardwareAtUnixMs: z.number().nullable(),
   drives: z.array(driveHealthSchema),
   drivesAtUnixMs: z.number().nullable(),
@@ -135,7 +135,7 @@ export function describeProcessUsage({ resource, amount }: NeighbourProcess): st
 export const healthCalls = {
   /** The health of every host. */
   list: baseCall.output(z.array(hostHealthSummarySchema)),
-  /** The result of `list`, now and after each change, at most every two seconds. Read it with `wholes`. */
+  /** The result of `list`, now and after each change, at most every two seconds. Read it with `fromJsonDiffs`. */
   changes: baseCall.output(eventIterator(jsonDiffSchema)),
   /** One host in detail, with its disks, forecasts and drives. */
   get: baseCall.input(z.object({ hostId: hostIdSchema })).output(hostHealthSchema),

@@ -43,7 +43,7 @@ export const networkChangeSchema = z.object({
 });
 export type NetworkChange = z.infer<typeof networkChangeSchema>;
 
-/** `standard`: what counts while the field is absent. */
+/** `standard`: the default that applies while the field is absent. */
 export const networkTexts: Readonly<Record<NetworkField, Record<'label' | 'meaning' | 'standard', string>>> = {
   peerAddress: { label: 'Peer address', meaning: 'where peers reach the node', standard: 'the SSH address' },
   clientAddress: { label: 'Client address', meaning: 'where clients reach the node', standard: 'the peer address' },

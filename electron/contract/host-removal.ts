@@ -15,7 +15,7 @@ export const hostRemovalPreviewSchema = z.object({
   unlisted: z.array(z.string()),
   /** The host could not be asked. */
   isFromMemory: z.boolean(),
-  /** Both as sentences. */
+  /** `unlisted` and `isFromMemory` as sentences. */
   warnings: z.array(z.string()),
 });
 export type HostRemovalPreview = z.infer<typeof hostRemovalPreviewSchema>;

@@ -1,4 +1,4 @@
-/** Incidents that the engine keeps, notes on moments, and everything that happened in a period. */
+/** Incidents that the engine keeps, notes on points in time, and everything that happened in a period. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
 import { incidentKinds } from '../../cluster-node/shared/contract/common/conditions.ts';
@@ -19,20 +19,20 @@ const symptomSchema = z.object({
   key: z.string(),
   kind: z.enum(incidentKinds),
   level: z.enum(['warn', 'bad']),
-  /** null: it is about a host. */
+  /** null: the symptom is about a host. */
   clusterId: clusterIdSchema.nullable(),
   hostId: hostIdSchema.nullable(),
-  /** Both are in the past tense once it has ended. */
+  /** The texts are in the past tense once the symptom has ended. */
   title: z.string(),
   text: z.string(),
   beganAtUnixMs: unixMsSchema,
-  /** When it was last seen. */
+  /** When the symptom was last seen. */
   seenAtUnixMs: unixMsSchema,
-  /** null: it is open. */
+  /** null: the symptom is open. */
   endedAtUnixMs: unixMsSchema.nullable(),
   /** false: nobody saw it end, so it lasted at least until `endedAtUnixMs`. */
   isEndKnown: z.boolean(),
-  /** Its times come from coarse samples. */
+  /** The symptom's times come from coarse samples. */
   isApproximate: z.boolean().optional(),
   /** Only for a series of crashes: when the node was down for each of the newest ones, oldest first. */
   crashes: z
@@ -55,10 +55,10 @@ export function durationQualifier({ isEndKnown, isApproximate }: Symptom): strin
 
 export const MAX_SYMPTOMS = 100;
 
-/** Things that were wrong together. Its own fields are those of the worst. */
+/** A group of concurrent symptoms. The incident's own fields describe the worst symptom. */
 export const incidentSchema = symptomSchema.extend({
   incidentId: z.number().int(),
-  /** The others, oldest first. They may begin a little before an outage, and end a little after it. */
+  /** The other symptoms, oldest first. They may begin a little before an outage, and end a little after it. */
   symptoms: z.array(symptomSchema).max(MAX_SYMPTOMS).optional(),
   /** `recordings`: found afterwards in what the nodes recorded. */
   foundIn: z.enum(['live', 'recordings']),
@@ -181,7 +181,7 @@ export const incidentCalls = {
   list: baseCall.input(awaitedClusterSchema).output(z.array(incidentSchema)),
   /** Newest first for each cluster. */
   unsearched: baseCall.output(z.array(unsearchedPeriodSchema)),
-  /** The known incidents, now and after each change. Read it with `wholes`. */
+  /** The known incidents, now and after each change. Read it with `fromJsonDiffs`. */
   changes: baseCall.output(eventIterator(jsonDiffSchema)),
   markRead: baseCall.input(z.object({ upToIncidentId: z.number().int() })).output(z.void()),
   /**

@@ -13,7 +13,7 @@ const pathSchema = z
 
 const VARIABLE = /^[A-Za-z_]\w{0,99}$/;
 
-/** The variable for each label, from `LABEL=VARIABLE`s or `VARIABLE`s that commas separate. Returns a sentence if one is wrong. */
+/** Parses a comma-separated list of `LABEL=VARIABLE` or `VARIABLE`. Returns an error message if an item is invalid. */
 export function readLabelSources(text: string): Map<string, string> | string {
   const sources = new Map([
     ['site', 'site'],
@@ -38,7 +38,7 @@ export const inventoryRequestSchema = z.object({
    * the inventory's folder.
    */
   workingFolder: pathSchema.optional(),
-  /** These three count instead of the inventory's variables, which are then not read. */
+  /** These three fields override the inventory's variables, which are then not read. */
   user: hostAddressSchema.shape.user.optional(),
   keyFile: pathSchema.optional(),
   via: jumpHostsInputSchema.optional(),
@@ -54,7 +54,7 @@ export const inventoryRequestSchema = z.object({
 });
 export type InventoryRequest = z.infer<typeof inventoryRequestSchema>;
 
-/** With the groups that contain them, without `all`. A later group's variables win. */
+/** A host's groups and their parent groups, except `all`. A later group's variables win. */
 const groupsSchema = z.array(z.string());
 
 /** `alias` is the name in the inventory. What the inventory does not set comes from the SSH configuration. */

@@ -17,7 +17,7 @@ export const journalEntrySchema = logEntrySchema.extend({
   sourceId: z.string(),
   /** Time on the engine's clock. A line without a time gets the time of the line before it. */
   atUnixMs: z.number(),
-  /** The program that wrote it. null: the node, or unknown. */
+  /** The program that wrote the entry. null: the node, or unknown. */
   identifier: z.string().nullable(),
 });
 export type JournalEntry = z.infer<typeof journalEntrySchema>;

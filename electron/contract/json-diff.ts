@@ -47,7 +47,7 @@ export function diffJson(before: unknown, after: unknown): JsonDiff | null {
   return isSame ? null : { of: parts };
 }
 
-/** A group of plain figures of which many have changed. It has no part that the reader could keep. */
+/** Whether to send the whole object: it has only plain values, many have changed, and no part could be reused. */
 function isShorterWhole(after: object, parts: object): boolean {
   const values = Object.values(after);
   return 2 * Object.keys(parts).length > values.length && !values.some(isContainer);

@@ -26,13 +26,13 @@ export type ExportRequest = z.infer<typeof exportRequestSchema>;
 const exportPageSchema = readResultSchema.extend({
   pairs: z.array(keyValuePairSchema),
   next: cursorSchema,
-  /** The keys of all pages. Only the first page has it. */
+  /** The number of keys on all pages. Present only on the first page. */
   total: z.number().int().min(0).optional(),
 });
 export type ExportPage = z.infer<typeof exportPageSchema>;
 
 const count = z.number().int().min(0);
-/** Keys of a file by what the cluster has: no such key, the same value, or another value. */
+/** Counts a file's keys by their state in the cluster: missing, same value, or different value. */
 const importCountsSchema = z.object({ missing: count, same: count, different: count });
 export type ImportCounts = z.infer<typeof importCountsSchema>;
 
@@ -61,7 +61,7 @@ const importBatchSchema = batchSchema.extend({
     .nullable(),
   fileName: z.string().max(255),
   why: keyChangeSchema.shape.why,
-  /** Keys of all batches, and what the batches before this one found. */
+  /** The number of keys in all batches, and the counts from the earlier batches. */
   total: count,
   before: importCountsSchema,
   /** Other values are overwritten, unless they were written after this revision of the preview. null: they stay. */

@@ -25,7 +25,7 @@ const keyVersionsSchema = readResultSchema.extend({
 });
 export type KeyVersions = z.infer<typeof keyVersionsSchema>;
 
-/** A key that does not exist at one of the revisions has no lines there. If at neither, the call fails. */
+/** A key that does not exist at one of the revisions has no lines there. If it exists at neither, the call fails. */
 const diffRequestSchema = readRequestSchema
   .omit({ revision: true })
   .extend({ key: keySchema, from: revisionSchema, to: revisionSchema });

@@ -1,4 +1,4 @@
-/** Questions for which a node goes through all keys of a prefix. */
+/** Queries for which a node scans all keys of a prefix. */
 import * as z from 'zod';
 import { MAX_SHOWN_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import { baseCall } from './call.ts';
@@ -10,7 +10,7 @@ export const searchTextSchema = prefixSchema.refine(
   (text) => (keyBytes(text)?.length ?? 0) <= MAX_SHOWN_BYTES,
   'the search text can be at most 2,048 bytes long',
 );
-/** `next` of the answer before. It is not a key in the form of `keyText`. null: from the beginning. */
+/** The previous response's `next`. It is not a key in the form of `keyText`. null: from the beginning. */
 export const cursorSchema = z.base64().nullable();
 
 const keySearchSchema = readRequestSchema.extend({
@@ -26,9 +26,9 @@ const keySearchSchema = readRequestSchema.extend({
 export type KeySearch = z.infer<typeof keySearchSchema>;
 
 const keysFoundSchema = readResultSchema.extend({
-  /** Sorted. For a deleted key, `version` is 0 and `modRevision` that of its deletion. */
+  /** Sorted. For a deleted key, `version` is 0 and `modRevision` is the revision of its deletion. */
   found: z.array(z.object({ key: z.string(), modRevision: revisionSchema, version: z.number().int() })),
-  /** Keys that were looked at for this answer. */
+  /** The number of keys scanned for this response. */
   looked: z.number().int(),
   next: cursorSchema,
 });

@@ -1,4 +1,4 @@
-/** Takes changes of keys back, by new writes. The calls, their steps and their words, for console and command line alike. */
+/** Undoes key changes with new writes. The console and the command line share these calls, steps and texts. */
 import * as z from 'zod';
 import { inspectionCalls, MAX_PAGE_BYTES } from '../../cluster-node/shared/contract/clients/inspection.ts';
 import {
@@ -21,7 +21,7 @@ const count = z.number().int().min(0);
 
 const undoPreviewRequestSchema = z.object({
   clusterId: clusterIdSchema,
-  /** Only keys below it are touched. */
+  /** Only keys with this prefix are touched. */
   prefix: prefixSchema,
   /** Globs. If there are any, only keys that match one of them are touched. */
   match: patternsSchema.optional(),
@@ -38,7 +38,7 @@ const undoPreviewRequestSchema = z.object({
 });
 export type UndoPreviewRequest = z.infer<typeof undoPreviewRequestSchema>;
 
-/** The consent. No key is written that has a version after those of `spans`, and they all are up to `seen`. */
+/** The consent. A key that was modified after its changes in `spans` is not written. No span ends after `seen`. */
 const undoPlanSchema = z.object({
   title: z.string().max(10_000),
   prefix: prefixSchema,
@@ -76,15 +76,15 @@ const undoProgressSchema = z.object({
   tallies: undoCountsSchema,
   /** The number of keys that this run has written. */
   written: count,
-  /** The revisions of this undo, also of earlier runs with the same `seen`. Undoing them takes it back. */
+  /** The revisions of this undo, also of earlier runs with the same `seen`. Undoing them reverses the undo. */
   revisions: revisionSpansSchema,
-  /** Revisions that belong to it if the rest of their keys do. */
+  /** Revisions that belong to this undo if the rest of their keys do. */
   undecided: inspectionCalls.Undo.answer.shape.undoneAt,
   /** The revision of the last transaction. null: there was none, or the undo is complete. */
   wroteAt: revisionSchema.nullable(),
   /** The size of the next transaction. */
   pageBytes: count.max(MAX_PAGE_BYTES),
-  /** Where it stands, in a sentence. */
+  /** The undo's progress, in a sentence. */
   outcome: z.string(),
 });
 export type UndoProgress = z.infer<typeof undoProgressSchema>;
@@ -104,7 +104,7 @@ export const keyUndoCalls = {
   undo: baseCall.input(undoStepSchema).output(undoProgressSchema),
 };
 
-/** Takes step after step. Whoever stops asking stops the undo between two of them. */
+/** Runs the steps in order. A caller that stops iterating stops the undo between two steps. */
 export async function* runUndo(
   step: (order: UndoStep) => Promise<UndoProgress>,
   order: UndoRequest,

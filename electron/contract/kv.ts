@@ -83,7 +83,7 @@ export type KeyList = z.infer<typeof keyListSchema>;
 
 const keyReadRequestSchema = readRequestSchema.extend({
   key: keySchema,
-  /** Longer values are cut off there. */
+  /** Longer values are truncated to this length. */
   valueBytesUpTo: z.number().int().min(0).max(MAX_STORED_BYTES),
 });
 export type KeyReadRequest = z.infer<typeof keyReadRequestSchema>;

@@ -1,4 +1,4 @@
-/** Labels of hosts, such as `rack=r1`. Each names something that the hosts with it can lose together. */
+/** Labels of hosts, such as `rack=r1`. Each names a failure domain: hosts that can fail together. */
 import * as z from 'zod';
 import { labelValueSchema } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 
@@ -24,25 +24,25 @@ export interface Labelled {
   readonly labels?: Labels | undefined;
 }
 
-/** undefined: it has no such label. */
+/** undefined: the label is not set. */
 export function labelOf({ labels = {} }: Labelled, key: string): string | undefined {
   return Object.hasOwn(labels, key) ? labels[key] : undefined;
 }
 
-/** The keys that any of them has: site, rack, and then the others by name. */
+/** All label keys in use: site, rack, and then the others by name. */
 export function labelKeysOf(all: readonly Labelled[]): string[] {
   const keys = new Set(all.flatMap(({ labels = {} }) => Object.keys(labels)).sort());
   return [...new Set([...['site', 'rack'].filter((key) => keys.has(key)), ...keys])];
 }
 
-/** Sorted by value. Those without the label are left out. */
+/** Sorted by value. Items without the label are left out. */
 export function groupByLabel<T extends Labelled>(all: readonly T[], key: string): { value: string; members: T[] }[] {
   return [...Map.groupBy(all, (one) => labelOf(one, key))]
     .flatMap(([value, members]) => (value === undefined ? [] : [{ value, members }]))
     .sort((a, b) => a.value.localeCompare(b.value, 'en', { numeric: true }));
 }
 
-/** undefined: none is left. */
+/** undefined: no label is left. */
 export function changedLabels(before: Labels | undefined, change: LabelsChange): Labels | undefined {
   const left = Object.entries({ ...before, ...change }).flatMap(([key, value]) =>
     value === null ? [] : [[key, value] as const],

@@ -32,7 +32,7 @@ export type LeaseList = z.infer<typeof leaseListSchema>;
 const lockPageRequestSchema = windowSchema.extend({
   /** `text` is the name, and not only a part of it. */
   isWholeName: z.boolean().default(false),
-  /** Places of each queue that are listed. */
+  /** The maximum number of waiters listed for each lock. */
   placesUpTo: z.number().int().min(0).max(MAX_SHOWN_WAITERS),
 });
 export type LockPageRequest = z.infer<typeof lockPageRequestSchema>;
@@ -46,7 +46,7 @@ const planSchema = revokeIfUnchangedCall.request.pick({ generation: true, attach
 const leaseReadSchema = readResultSchema.extend({
   /** null: there is no such lease. */
   found: leaseSchema.nullable(),
-  /** Those that it holds or waits for. */
+  /** The locks that the lease holds or waits for. */
   locks: z.array(lockSchema),
   /** What revoking it would do, in sentences. Nodes before 0.6.0 cannot check a `plan`, so there is none. */
   revocation: z.object({ runs: z.array(z.string()), warnings: z.array(z.string()), plan: planSchema.optional() }),
@@ -57,7 +57,7 @@ const leaseRevokeSchema = keyChangeSchema.omit({ key: true }).extend({
   lease: leaseIdSchema,
   /** Must repeat the id. */
   confirmLease: z.string(),
-  /** That of the preview. Without it, the lease is revoked whatever keys it has. */
+  /** The preview's plan. Without it, the lease is revoked whatever keys it has. */
   plan: planSchema.optional(),
 });
 export type LeaseRevoke = z.infer<typeof leaseRevokeSchema>;
@@ -65,10 +65,13 @@ export type LeaseRevoke = z.infer<typeof leaseRevokeSchema>;
 export const grantorText = ({ grantedBy }: ListedLease): string => (grantedBy ? authorName(grantedBy) : 'unknown');
 
 export const leaseCalls = {
-  /** In the order in which they were granted, each with one of its keys. `text` is in the id or in a key. */
+  /** Lists leases in the order of their grants, each with one of its keys. `text` must occur in the id or a key. */
   list: baseCall.input(windowSchema).output(leaseListSchema),
   get: baseCall.input(leaseRequestSchema).output(leaseReadSchema),
-  /** Deletes its keys. `consentOutdatedError`: it has gained a key since the preview. `changeUnknown`: it may have happened. */
+  /**
+   * Revokes a lease and deletes its keys. Fails with `consentOutdated` if the lease has gained a key since the preview.
+   * After `changeUnknown`, it may have been revoked.
+   */
   revoke: baseCall.input(leaseRevokeSchema).output(keyChangedSchema),
   ...clientLeaseCalls,
   /** Locks and elections by name. `text` is in the name. */

@@ -27,7 +27,7 @@ export const jumpHostsInputSchema = jumpHostsSchema.refine((jumps) => jumpProble
 });
 
 function jumpProblem(jumps: string): string | null {
-  // It would be stored and shown as a part of the user's name.
+  // A password would be stored and shown as a part of the user's name.
   if (jumps.split(',').some((jump) => /:.*@/.test(jump.replace(/^ssh:\/\//i, ''))))
     return 'specify the jump host without a password: Synod prompts for the password if it is needed';
   const addresses = jumps.split(',').map((jump) => jump.replace(/^(ssh:\/\/)?(.*@)?|:\d+\/?$/gi, ''));

@@ -28,9 +28,9 @@ export const rebootSchema = z.object({
     .refine((text) => !text.includes('\0'), 'a command cannot contain a NUL character')
     .nullable()
     .default(null),
-  /** Each host's maintenance, and the limit of the command. */
+  /** The duration of each host's maintenance, which is also the command's timeout. */
   forMs,
-  /** The limit of each wait: for the turn, for the boot, and for the nodes. */
+  /** The timeout of each wait: for the maintenance lock, for the boot, and for the nodes. */
   waitMs: within(rebootWaitBounds).default(REBOOT_WAIT_MS),
   allowsDegraded: z.boolean().default(false),
   why,

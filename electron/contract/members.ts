@@ -24,7 +24,7 @@ export const membersChangeSchema = z.discriminatedUnion('kind', [
     ...ofCluster,
     nodeId: nodeIdSchema,
     ...newNode,
-    /** On the node's own host, a `dataFolder` of null means that of an earlier attempt, else that of the old node. */
+    /** On the node's own host, a null `dataFolder` reuses an earlier attempt's folder, or else the old node's. */
     keepsDisk: z.boolean().optional(),
   }),
   /** Moves the node's data to another folder. null: the default one. */
@@ -46,11 +46,11 @@ export type QuorumAtStage = z.infer<typeof quorumAtStageSchema>;
 
 export const membersPreviewSchema = changePreviewSchema.extend({
   quorums: z.array(quorumAtStageSchema),
-  /** After the change. Risks are among the warnings too. Missing: the hosts have no labels. */
+  /** Fault tolerance after the change. Risks are warnings too. Missing: the hosts have no labels. */
   survival: z.array(domainToleranceSchema).optional(),
   /** Writes stop while the change is made, so it requires `acceptOutage`. */
   stopsWrites: z.boolean(),
-  /** To be given back with the order. Engines of earlier releases do not report this. */
+  /** Pass this back with the request. Engines of earlier releases do not report this. */
   consent: consentSchema.optional(),
 });
 export type MembersPreview = z.infer<typeof membersPreviewSchema>;

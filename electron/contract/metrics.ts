@@ -26,7 +26,7 @@ const mergeRules = {
 } satisfies Record<string, MergeRule>;
 
 export interface Metric {
-  /** Its name on every screen. Missing: it has no chart of its own. */
+  /** The metric's name on every screen. Missing: it has no chart of its own. */
   readonly title?: string;
   readonly unit: 'ratio' | 'ms' | 'bytes' | 'bytesPerSecond' | 'perSecond' | 'count' | 'celsius' | 'id';
   readonly help: string;

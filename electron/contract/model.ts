@@ -65,7 +65,7 @@ export const folderSchema = z
 
 /** A failure with everything the operator needs: host, command, output and next step. */
 export const failureSchema = z.object({
-  /** The kind of another release is kept as it is. It equals none of ours. */
+  /** An unknown kind from another release is kept unchanged, and matches no known kind. */
   kind: z.string() as z.ZodType<FailureKind, FailureKind>,
   message: z.string(),
   host: z.string().nullable(),
@@ -76,7 +76,7 @@ export const failureSchema = z.object({
   stderr: z.string().nullable(),
   nextStep: z.string(),
   remedies: remediesSchema,
-  /** How a node ended that did not start. */
+  /** The exit reason of a node that failed to start. */
   exitReason: exitReasonSchema.optional(),
   /** The line of a given file that is wrong, counted from 1. */
   line: z.number().int().optional(),
@@ -139,7 +139,7 @@ export const hostViewSchema = hostAddressSchema.extend({
   reachability: reachabilitySchema,
   facts: hostFactsSchema.nullable(),
   sample: hostSampleSchema.nullable(),
-  /** Time on the engine's clock. null when `sample` is. */
+  /** Time on the engine's clock. null if `sample` is null. */
   sampledAtUnixMs: z.number().nullable(),
   /** The last sample, once it is too old for `sample`. null while there is a `sample`, and if there never was one. */
   lastKnown: z.object({ sample: hostSampleSchema, atUnixMs: z.number() }).nullable().default(null),
@@ -153,17 +153,17 @@ export const nodeViewSchema = z.object({
   nodeId: nodeIdSchema,
   memberSlot: z.number().int(),
   name: nameSchema,
-  /** Its role in the newest configuration that any node reports. `outside`: not yet a member, or no longer. */
+  /** The node's role in the newest configuration that any node reports. `outside`: not yet a member, or no longer. */
   standing: z.enum(['voter', 'learner', 'outside']),
   hostId: hostIdSchema,
-  /** Where peers reach it. The next three are as in `NodeAddresses`. */
+  /** Where peers reach the node. The next three are as in `NodeAddresses`. */
   address: z.string(),
   ...hostNetworkSchema.omit({ peerAddress: true }).shape,
   peerPort: z.number().int(),
   clientPort: z.number().int(),
   /** Missing: the standard folder. */
   dataFolder: z.string().optional(),
-  /** Its host's. Missing: none. */
+  /** The labels of the node's host. Missing: none. */
   labels: labelsSchema.optional(),
   /** State reported by the host's service manager. null: unknown. */
   service: serviceStateSchema.nullable(),
@@ -194,15 +194,15 @@ export const nodeViewSchema = z.object({
     'starting',
     'unknown',
   ]),
-  /** Its host does not report, but its peers know that it works. `quorum` counts it. */
+  /** The node's host does not report, but its peers know that it works. `quorum` counts it. */
   isVouchedFor: z.boolean().optional(),
-  /** Only while it is stopped. Missing: no console has recorded that stop. */
+  /** Only while the node is stopped. Missing: no console has recorded that stop. */
   stoppedBy: nodeStopSchema.optional(),
-  /** How many decided slots it is behind the most advanced node. null: unknown. */
+  /** How many decided slots the node is behind the most advanced node. null: unknown. */
   behindSlots: z.number().int().nullable(),
-  /** Its last slot when the leader was sampled, and its lag without the slots that are on their way. Missing: unknown. */
+  /** The node's last slot when the leader was sampled, and its lag excluding slots in flight. Missing: unknown. */
   position: z.object({ slot: z.number().int(), lagSlots: z.number().int() }).optional(),
-  /** Member slots of the peers that it heard at `observedAtUnixMs`. */
+  /** Member slots of the peers that the node heard at `observedAtUnixMs`. */
   hears: z.array(z.number().int()).optional(),
   writesPerSecond: z.number().nullable(),
 });
@@ -212,34 +212,34 @@ export const faultViewSchema = z.object({
   faultId: faultIdSchema,
   clusterId: clusterIdSchema,
   kind: z.enum([...faultKindSchema.options, 'command']),
-  /** For an operator's command, which a host holds and no node. It is over only when its undo has succeeded. */
+  /** Set if the fault is an operator's command on a host. Such a fault ends only when its undo command succeeds. */
   command: z
     .object({
       hostId: hostIdSchema,
       host: z.string(),
       undo: z.string(),
-      /** This console has begun it. */
+      /** This console started the command. */
       isOwn: z.boolean(),
       /** Why the undo has failed, or the host cannot be asked. */
       failure: failureSchema.nullable(),
     })
     .optional(),
-  /** The links that it cuts. */
+  /** The links that the fault cuts. */
   links: z.array(linkSchema),
-  /** Its nodes are paused and answer nothing until the fault ends. */
+  /** The affected nodes are paused and answer nothing until the fault ends. */
   pausesNodes: z.boolean().default(false),
-  /** No quorum can count on its nodes. `process`: they are down, or may be at any moment. `votes`: they cannot write. */
+  /** No quorum can count on the affected nodes. `process`: they are or may go down. `votes`: they cannot write. */
   disables: z.enum(['process', 'votes']).optional(),
-  /** The links that it makes slow or lossy. `delayMs` is the longest delay. */
+  /** The links that the fault makes slow or lossy. `delayMs` is the longest delay. */
   impairs: z.object({ links: z.array(linkSchema), delayMs: z.number(), lossRatio: z.number() }).optional(),
   /** Only for faults of packets and of clients. */
   actsIn: faultLayerSchema.optional(),
-  /** Its nodes may serve no client at all. */
+  /** The affected nodes may serve no client at all. */
   shutsOutClients: z.boolean().optional(),
   /** Such as "node-3 cut off from node-1 and node-2", or the list of links. */
   title: z.string(),
   injectedAtUnixMs: z.number(),
-  /** When the nodes end it by themselves. */
+  /** When the nodes end the fault by themselves. */
   healsAtUnixMs: z.number(),
   /** When the last link was restored, as far as known. null while the fault may be active. */
   endedAtUnixMs: z.number().nullable().default(null),
@@ -275,14 +275,14 @@ export const clusterViewSchema = z.object({
   place: installModeSchema,
   /** Desired timeouts and settings. A change takes effect with the next apply. */
   ...configuredSettingsSchema.shape,
-  /** Set while those wait for an apply. */
+  /** The last applied settings. Present only while the desired settings await an apply. */
   lastApplied: configuredSettingsSchema.required().optional(),
   health: healthSchema,
   /** What the headline describes, as keys of the symptoms of incidents. */
   symptomKeys: z.array(z.string()).optional(),
   /** Whether clients are served. `health` includes it. Engines of earlier releases do not report this. */
   clients: clientsViewSchema.optional(),
-  /** The most serious first. Likewise. */
+  /** The most serious first. Engines of earlier releases do not report this. */
   diagnoses: z.array(diagnosisSchema).optional(),
   /** Missing: there is nothing to do. */
   wayOut: recommendedStepSchema.optional(),
@@ -322,13 +322,13 @@ export const clusterViewSchema = z.object({
   certificatesExpireAtUnixMs: z.number().nullable(),
   /** Missing: unknown. */
   keys: clusterKeysViewSchema.optional(),
-  /** Missing: none were ever set. */
+  /** Missing: alerts were never configured. */
   ...alertViewFields,
   /** Engines of earlier releases do not report this. */
   backups: backupsViewSchema.optional(),
   /** What will hurt later: nodes that a logout or a reboot would leave down, alerts that would not arrive. */
   cautions: z.array(cautionSchema).optional(),
-  /** With the nodes that work now. The health's level does not count it. Missing: no labels, or no quorum. */
+  /** Fault tolerance with the nodes that work now. It does not affect the health. Missing: no labels or no quorum. */
   survival: z.array(domainToleranceSchema).optional(),
   /** Missing: no site is preferred. */
   leaderSite: leaderSiteViewSchema.optional(),
@@ -336,7 +336,7 @@ export const clusterViewSchema = z.object({
   maintenance: z.object({ nodeId: nodeIdSchema, hostId: hostIdSchema, untilUnixMs: z.number() }).optional(),
   /** Unfinished changes, one sentence each. */
   unfinished: z.array(z.string()),
-  /** For `unfinished`. */
+  /** Remedies for the changes in `unfinished`. */
   remedies: remediesSchema,
   /** Members were changed elsewhere, so an apply has the record to write even if its plan is empty. */
   hasUnrecordedMembers: z.boolean().optional(),
@@ -355,7 +355,7 @@ export const operationStepSchema = z.object({
   hostId: hostIdSchema.nullable(),
   host: z.string().nullable(),
   step: z.string(),
-  /** What it does, such as "restart". Only steps of drills, and steps that start or stop a node, have it. */
+  /** What the step does, such as "restart". Only steps of drills, and steps that start or stop a node, have it. */
   verb: z.string().optional(),
   state: stepStateSchema,
   detail: z.string().nullable(),
@@ -406,7 +406,7 @@ export const operationSchema = z.object({
   steps: z.array(operationStepSchema),
   /** The result in one sentence. null while it runs. */
   outcome: z.string().nullable(),
-  /** For `outcome`, if something is left to do after a success. */
+  /** Next steps for `outcome`, if something is left to do after a success. */
   remedies: remediesSchema,
   failure: failureSchema.nullable(),
 });

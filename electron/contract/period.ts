@@ -1,4 +1,4 @@
-/** The time between two moments on the engine's clock. */
+/** A time range on the engine's clock. */
 export interface Period {
   readonly fromUnixMs: number;
   readonly toUnixMs: number;

@@ -23,7 +23,7 @@ const orderSchema = z.discriminatedUnion('kind', [
 export type PlannedStepsRequest = z.input<typeof orderSchema>;
 
 export const planCalls = {
-  /** Changes nothing. Only the change's own call judges conflicts with running operations, which pass. */
+  /** Changes nothing. Conflicts with running operations are temporary, so only the change's own call checks them. */
   steps: baseCall
     .input(orderSchema)
     .output(

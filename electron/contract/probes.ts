@@ -6,6 +6,6 @@ import { clusterIdSchema } from './model.ts';
 export const probeCalls = {
   /** Returns when the console's own probes have a result. That takes some seconds if a path has begun to fail. */
   settle: baseCall.input(awaitedClusterSchema).output(z.object({})),
-  /** Stops watching the paths that are broken now, in the nodes and in this console. Returns their names. */
+  /** Stops monitoring the paths that are broken now, in the nodes and in this console. Returns their names. */
   unwatch: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(z.object({ paths: z.array(z.string()) })),
 };

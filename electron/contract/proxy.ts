@@ -38,7 +38,7 @@ const fields = {
 export const newProxySchema = z
   .object({
     ...fields,
-    /** Absent: the one that the cluster has for this proxy and user. */
+    /** Absent: the password that the cluster has for this proxy and user. */
     password: z.string().min(1).max(1024).optional(),
   })
   .refine(({ user, password }) => user !== undefined || password === undefined, {

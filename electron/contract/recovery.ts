@@ -13,13 +13,13 @@ const recoveredNodeSchema = z.object({
   nodeId: nodeIdSchema,
   name: nameSchema,
   host: z.string(),
-  /** `away`: its host does not answer. `empty`: the host has no data of it. */
+  /** `away`: the node's host does not respond. `empty`: the host has none of the node's data. */
   disk: z.enum(['read', 'empty', 'unreadable', 'away']),
-  /** What its disk holds and what is wrong with it, in words. */
+  /** What the node's disk holds and what is wrong with it, in words. */
   found: z.string(),
-  /** It serves in the recovered cluster. Otherwise it becomes a former member. */
+  /** The node serves in the recovered cluster. Otherwise it becomes a former member. */
   survives: z.boolean(),
-  /** A recovery that is continued leaves it out, but does not remove it. */
+  /** A resumed recovery leaves the node out, but does not remove it from the cluster. */
   staysMember: z.boolean().optional(),
 });
 export type RecoveredNode = z.infer<typeof recoveredNodeSchema>;
@@ -31,15 +31,15 @@ const dataLossReportSchema = z.object({
   chosenUpTo: count,
   /** Later slots with a value that was accepted and may have been acknowledged. They are kept. */
   acceptedSlots: count,
-  /** Slots between those for which no disk has a value. */
+  /** Slots between the accepted slots for which no disk has a value. */
   emptySlots: count,
   /** At least this many slots were chosen and are on no disk that was read. */
   lostSlots: count,
   /** The disks are a quorum, so no acknowledged write is lost. */
   isComplete: z.boolean(),
-  /** No write that was acknowledged before this time is missing. null: unknown, or the account is complete. */
+  /** No write that was acknowledged before this time is missing. null: unknown, or no write is lost. */
   knownUntilUnixMs: z.number().nullable(),
-  /** The account in words. `details` list accepted writes, without their values. */
+  /** The report in words. `details` list accepted writes, without their values. */
   entries: z.array(z.object({ label: z.string(), text: z.string(), details: z.array(z.string()) })),
 });
 export type DataLossReport = z.infer<typeof dataLossReportSchema>;
@@ -65,19 +65,19 @@ const recoverySchema = z.object({
 export type RecoveryChoice = z.infer<typeof recoverySchema>;
 
 const recoveryRequestSchema = recoverySchema.extend({
-  /** As in the preview. The recovery is refused if they are others by now. */
+  /** As in the preview. The recovery is refused if the survivors have changed since. */
   survivors: z.array(nodeIdSchema).min(1).max(63),
   /** The cluster's name. */
   confirmName: z.string().max(100),
   acceptLoss: z.boolean().default(false),
-  /** The preview's. Without it, the facts at the time of the call count. */
+  /** The preview's consent. Without it, the facts at the time of the call count. */
   consent: recoveryConsentSchema.optional(),
   why: z.string().max(500).nullable(),
 });
 export type RecoveryRequest = z.infer<typeof recoveryRequestSchema>;
 
 export const recoveryCalls = {
-  /** Reads every disk that is left, and gives the account of the loss. Changes nothing. */
+  /** Reads every disk that is left, and reports the data loss. Changes nothing. */
   preview: baseCall.input(recoverySchema).output(recoveryPreviewSchema),
   /** Also continues an interrupted recovery. */
   run: baseCall.input(recoveryRequestSchema.extend({ acceptDowngrade })).output(operationStartedSchema),

@@ -106,7 +106,7 @@ export const remedySchema = z.object({
 });
 export type Remedy = z.infer<typeof remedySchema>;
 
-/** Without starting nodes and healing faults, which a status offers by themselves, and only if writes have stopped. */
+/** Omits the remedies that start nodes or heal faults. A status offers those separately, if writes have stopped. */
 export function withoutUndoRemedies(remedies: readonly Remedy[] = []): Remedy[] {
   return remedies.filter(({ kind }) => kind !== 'startNode' && kind !== 'healFaults');
 }

@@ -1,4 +1,4 @@
-/** The commands that begin a cluster's next generation, with the arguments that tell one order from another. */
+/** The commands that begin a cluster's next generation, with the arguments that identify a request. */
 import * as z from 'zod';
 
 export const reseedCommandSchema = z.discriminatedUnion('kind', [
@@ -8,7 +8,7 @@ export const reseedCommandSchema = z.discriminatedUnion('kind', [
     file: z.string(),
     sha256: z.string(),
     revisionBump: z.number().int(),
-    /** Only for a restore to a moment, whose `file` is a description: the revision that it has reached. */
+    /** Only for a point-in-time restore, whose `file` is a description: the revision that it has reached. */
     revision: z.number().int().optional(),
   }),
   z.object({ kind: z.literal('undoRestore'), generation: z.number().int(), revisionBump: z.number().int() }),

@@ -63,7 +63,7 @@ const setAsideDataSchema = z.object({
       generation: generationSchema,
       /** When the next generation began. null: unknown. */
       untilUnixMs: z.number().nullable(),
-      /** false: the restore that began it was interrupted. */
+      /** false: the restore that began this generation was interrupted. */
       hasServed: z.boolean(),
       copies: z.array(
         z.object({
@@ -71,7 +71,7 @@ const setAsideDataSchema = z.object({
           host: z.string(),
           path: z.string(),
           bytes: count,
-          /** It is with a former member, and is deleted only with that node. */
+          /** The copy belongs to a former member, and is deleted only with that node. */
           isFormer: z.literal(true).optional(),
         }),
       ),
@@ -84,18 +84,18 @@ export type SetAsideData = z.infer<typeof setAsideDataSchema>;
 
 const replayRequestSchema = fetchRequestSchema.omit({ from: true }).extend({
   target: restoreTargetSchema,
-  /** The time as it was typed. "10m" means another moment when it is repeated, and still continues its restore. */
+  /** The time as typed, so that repeating "10m" resumes the same restore although it now means a later time. */
   typed: z.string().max(200).optional(),
-  /** A URL of S3, `HOST:/FOLDER`, a folder on the engine's computer, or a backup in one. Missing: the cluster's store. */
+  /** An S3 URL, `HOST:/FOLDER`, a local folder, or a backup in one of these. Missing: the cluster's destination. */
   from: fetchRequestSchema.shape.from.optional(),
-  /** Name or id of the cluster whose past is wanted. Missing: `into`, or else the only one. */
+  /** Name or id of the source cluster. Missing: `into`, or else the only one. */
   cluster: z.string().max(100).optional(),
   /** Name of the cluster that is to get the data. It need not exist. */
   into: nameSchema.optional(),
 });
 export type ReplayRequest = z.input<typeof replayRequestSchema>;
 
-/** `path` and `name` are those of a source of the kind `backup`. The file lasts for an hour. */
+/** `path` and `name` can be used as a restore source of the kind `backup`. The file is kept for an hour. */
 const replayedBackupSchema = z.object({ path: z.string(), name: z.string(), manifest: backupManifestSchema });
 export type ReplayedBackup = z.infer<typeof replayedBackupSchema>;
 
@@ -111,7 +111,7 @@ const rehearsalEventSchema = z.discriminatedUnion('kind', [progressSchema, resto
 const rehearsalRequestSchema = replayRequestSchema.pick({ from: true, cluster: true, login: true, identity: true });
 export type RehearsalRequest = z.input<typeof rehearsalRequestSchema>;
 
-/** What a backup of a moment holds, as sentences. null: it is another backup. */
+/** Describes a backup that was made for a point-in-time restore. null: it is an ordinary backup. */
 export function describeRestorePoint(content: BackupContent, timeOf: (unixMs: number) => string): string | null {
   if (!('replayed' in content) || content.replayed === undefined) return null;
   const { clusterName, revision, createdAtUnixMs, replayed } = content;
@@ -141,8 +141,8 @@ const confirmed = { confirmName: z.string().max(100), why: z.string().max(500).n
 
 export const restoreCalls = {
   /**
-   * Makes a backup of a moment from a store, on the engine's computer, for either kind of restore. It changes no host,
-   * and stops when its caller leaves. If `into` has an unfinished restore to this moment, it gives that one's data.
+   * Builds a point-in-time backup from a destination, on the engine's computer. It changes no host, and stops when its
+   * caller disconnects. If `into` has an unfinished restore to this point, it returns that restore's data.
    */
   replay: baseCall.input(replayRequestSchema).output(eventIterator(replayEventSchema)),
   /** Replays the latest recovery point of a destination, and keeps no data. It stops when its caller leaves. */
@@ -159,7 +159,7 @@ export const restoreCalls = {
     .output(operationStartedSchema),
   /** Asks the hosts which data of earlier generations they keep. */
   setAside: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(setAsideDataSchema),
-  /** Deletes all that members keep. `generations`: those that the operator saw. It is refused if there are others. */
+  /** Deletes the members' set-aside data. Refused if there are other `generations` than those the operator saw. */
   deleteSetAside: baseCall
     .input(z.object({ clusterId: clusterIdSchema, ...confirmed, generations: z.array(generationSchema).optional() }))
     .output(operationStartedSchema),

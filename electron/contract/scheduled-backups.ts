@@ -40,14 +40,14 @@ const dataAtRiskSchema = z.discriminatedUnion('kind', [
     /** The hosts that are known to have the directory on their own disk. */
     hosts: z.array(z.string()).optional(),
   }),
-  /** The store has every write until that time, which is on a host's clock. `revisions`: those after it; null: unknown. */
+  /** The destination has all writes up to this time (host clock). `revisions`: how many came later; null: unknown. */
   z.object({
     kind: z.literal('since'),
     sinceUnixMs: z.number(),
     revisions: z.number().nullable(),
-    /** The node that has read it all from another host than the writer's. */
+    /** The node that has verified the files from a host other than the writer's. */
     verified: z.object({ by: z.string(), atUnixMs: z.number() }).optional(),
-    /** Why no node can do that. */
+    /** Why no node can verify the files. */
     unverified: z.enum(['singleNode', 'earlierRelease']).optional(),
   }),
   z.object({
@@ -62,21 +62,23 @@ export const backupsViewSchema = backupReportSchema
   .pick({ lastAtUnixMs: true, trouble: true })
   .partial()
   .extend({
-    /** As wanted. */
+    /** The desired settings. */
     settings: backupSettingsSchema,
-    /** What the nodes do, with their names. While none reports: what was last applied, without names. */
+    /**
+     * The schedules in effect, with their nodes' names. If no node reports: the last applied schedule, without names.
+     */
     inEffect: z.array(backupScheduleSchema.extend({ nodes: z.array(z.string()) })).optional(),
-    /** What is wanted, if a node does something else. */
+    /** The desired schedule, if a node follows a different one. */
     notApplied: backupScheduleSchema.optional(),
     /** The last backup went to a folder on this host's own disk. */
     ownDiskOfHost: z.string().optional(),
     /** What a node has found wrong with the destination. If it lasts, it becomes the `trouble`. */
     problem: z.object({ text: z.string(), nextStep: z.string() }).optional(),
-    /** That the archive has recently forked, or why expired backups are still in the store. */
+    /** Says that the archive has recently forked, or why expired backups are still at the destination. */
     warning: z.string().optional(),
     /** Engines of earlier releases leave it out. */
     loss: dataAtRiskSchema.optional(),
-    /** A node reports that the log follows the backups to their store. */
+    /** A node reports that log archiving is on. */
     isLogSent: z.boolean().optional(),
   });
 export type BackupsView = z.infer<typeof backupsViewSchema>;
@@ -97,24 +99,24 @@ export const backupChangeSchema = z.object({
   keep: retentionSchema.nullish(),
   recipients: backupSettingsSchema.shape.recipients.nullish(),
   store: backupDestinationSchema.nullish(),
-  /** For S3. Absent: the one that is set, if endpoint and access key stay the same. */
+  /** For S3. Absent: keeps the current key, if endpoint and access key stay the same. */
   secretKey: secretKeySchema.optional(),
-  /** For a temporary login. Absent: the one that is set, if the secret key stays the same too. */
+  /** For a temporary login. Absent: keeps the current token, if the secret key stays the same too. */
   sessionToken: sessionTokenSchema.optional(),
 });
 export type BackupChange = z.infer<typeof backupChangeSchema>;
 
 const scheduledBackupSchema = backupMetadataSchema.extend({
-  /** It has writes that the cluster has discarded in a fork. */
+  /** The backup has writes that the cluster has discarded in a fork. */
   isDiscarded: z.literal(true).optional(),
-  /** The location of its first copy. */
+  /** The location of the backup's first copy. */
   path: z.string(),
   copies: z.array(
     z.object({
       kind: z.enum(['host', 'folder', 's3']),
       /** `HOST:/PATH`, a URL, or a path on the engine's computer. */
       location: z.string(),
-      /** Name of the host through which it is read. */
+      /** Name of the host through which the copy is read. */
       host: z.string().nullable(),
     }),
   ),
@@ -124,9 +126,9 @@ export type ScheduledBackup = z.infer<typeof scheduledBackupSchema>;
 export const scheduledBackupsSchema = z.object({
   /** Newest first. */
   backups: z.array(scheduledBackupSchema),
-  /** Places that could not be read. They may have more. */
+  /** Locations that could not be read. They may hold more backups. */
   unknown: z.array(z.object({ place: z.string(), reason: z.string() })),
-  /** What the stores alone can restore. Engines of earlier releases leave both out. */
+  /** What the destinations alone can restore. Engines of earlier releases leave both out. */
   ...restorableRangesSchema.partial().shape,
 });
 export type ScheduledBackups = z.infer<typeof scheduledBackupsSchema>;
@@ -222,7 +224,7 @@ function describeCost({ sinceUnixMs, revisions }: Extract<DataAtRisk, { kind: 's
 export const ENABLE_ARCHIVING_ADVICE =
   'Enable “Record changes” to archive the log to the backup destination, with a delay of at most one minute.';
 
-/** Whether only the setting `recordChanges` is missing for that. */
+/** Whether log archiving lacks only the setting `recordChanges`. */
 export function couldArchiveLog({
   backups,
   settings,
@@ -234,7 +236,7 @@ export function couldArchiveLog({
   return takesBackups(backups) && backups?.settings.store !== undefined;
 }
 
-/** Follows a period's revisions. */
+/** The text that is shown after a period's revisions. */
 export function describeOrigin(period: RestorablePeriod): string {
   return `${period.generation > 1 ? `, generation ${period.generation}` : ''}${describeRestoreCaveats(period)}`;
 }

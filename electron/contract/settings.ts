@@ -51,7 +51,7 @@ const sizes: Units = { GiB: 2 ** 30, MiB: 2 ** 20, GB: 1e9, MB: 1e6, '': 1 };
 const requestSizes: Units = { MiB: 2 ** 20, MB: 1e6, KiB: 2 ** 10, '': 1 };
 
 interface Setting {
-  /** Its option on the command line. */
+  /** The setting's option on the command line. */
   readonly flag: `--${string}`;
   readonly label: string;
   readonly meaning: string;
@@ -59,7 +59,7 @@ interface Setting {
   readonly forms: string;
   /** Gets lower-case text without spaces. The schema checks the result. */
   readonly read: (text: string) => ParseFailure | true | number | string | Record<string, unknown> | string[] | null;
-  /** Spaces separate its items, like commas. */
+  /** The value is a list, whose items are separated by spaces or commas. */
   readonly isList?: true;
   /** All values, if there are only a few. */
   readonly choices?: readonly string[];

@@ -19,7 +19,7 @@ export const acceptorViewSchema = z.object({
   nodeId: nodeIdSchema,
   name: nameSchema,
   memberSlot: z.number().int(),
-  /** The progress of its log. null: it did not answer, and `reason` says why. */
+  /** The progress of the node's log. null: it did not answer, and `reason` says why. */
   frontiers: acceptorFrontiersSchema.nullable(),
   reason: z.string().nullable(),
   /** When the node last answered. null: never, in this console. */
@@ -88,7 +88,7 @@ export const slotDetailSchema = z.object({
   value: storedSlotValueSchema.shape.value,
   /** The acceptor that `value` was read from. */
   valueFrom: nameSchema.nullable(),
-  /** The two samples between which it was decided. null: this console has no history of that time. */
+  /** The two samples between which the slot was decided. null: this console has no history of that time. */
   decidedBetween: z.object({ afterUnixMs: z.number().nullable(), byUnixMs: z.number() }).nullable(),
 });
 export type SlotDetail = z.infer<typeof slotDetailSchema>;

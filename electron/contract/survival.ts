@@ -5,7 +5,7 @@ import { remediesSchema } from './remedies.ts';
 /** For one key of labels, such as `rack`. */
 export const domainToleranceSchema = z.object({
   key: z.string(),
-  /** The values whose loss stops writes. */
+  /** The label values whose loss stops writes. */
   stopsWrites: z.array(z.string()),
   /** The values for which that is unknown, because labels or reports are missing. */
   unknown: z.array(z.string()),
@@ -14,12 +14,12 @@ export const domainToleranceSchema = z.object({
 });
 export type DomainTolerance = z.infer<typeof domainToleranceSchema>;
 
-/** Writes go on whichever one is lost. */
+/** Whether writes continue after the loss of any single failure domain. */
 export function survivesAnyDomainLoss({ stopsWrites, unknown }: DomainTolerance): boolean {
   return stopsWrites.length + unknown.length === 0;
 }
 
-/** The good news of a plan or preview. Its warnings have the rest. */
+/** Describes the losses that a planned cluster tolerates. The other losses are in the plan's warnings. */
 export function describeToleratedLosses({
   survival = [],
 }: {

@@ -1,4 +1,4 @@
-/** Tables as data, and those that window and terminal share. The window may draw a cell in its own way. */
+/** Tables as data, shared by the console and the command line. The console may render a cell differently. */
 import { formatBytes } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { ListedCertificate } from './access.ts';
 import { certificateName, certificateStates } from './access-words.ts';

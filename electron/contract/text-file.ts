@@ -66,7 +66,7 @@ interface Encoding {
   readonly isLittleEndian: boolean;
 }
 
-/** Without a byte order mark, the zeros in the first character tell: all these files begin with an ASCII character. */
+/** Without a byte order mark, the zeros in the first character reveal the encoding: that character is always ASCII. */
 function encodingOf([a, b, c, d]: Uint8Array): Encoding {
   const isLittleEndian = (a === 0xff && b === 0xfe) || (a !== 0 && b === 0);
   if (isLittleEndian) return { unitBytes: c === 0 && d === 0 ? 4 : 2, isLittleEndian };

@@ -25,7 +25,7 @@ const time = ({ min, max }: { min: number; max: number }) => z.number().min(min)
 /** How a simulated cluster differs from the real one. */
 const whatIfVariantSchema = z.object({
   nodes: z.number().int().min(1).max(MAX_SIMULATED_NODES).optional(),
-  /** Leads when the faults begin. */
+  /** The node that leads when the faults begin. */
   leader: nameSchema.optional(),
   electionTimeoutMs: time(variantTimes['election-timeout']),
   heartbeatMs: time(variantTimes.heartbeat),
@@ -95,13 +95,13 @@ export function caveatsOf({ imitated, notImitated, notes }: IncidentDrill): stri
 const variantResultSchema = z.object({
   title: z.string(),
   variant: whatIfVariantSchema,
-  /** Those of the run with the median write gap. null: `problem` says why there are none. */
+  /** The figures of the run with the median write gap. null: `problem` says why there are none. */
   figures: z
     .object({
       writeGapMs: z.number(),
       shortestGapMs: z.number(),
       longestGapMs: z.number(),
-      /** For a second or longer: in all runs, in some or in none. `unknown`: not in the steps that were played. */
+      /** Whether writes stop for a second or more in all, some or no runs. `unknown`: not in the simulated steps. */
       writesStop: z.enum(['yes', 'sometimes', 'no', 'unknown']),
       operations: z.number().int(),
       errors: z.number().int(),

@@ -27,7 +27,7 @@ export function restartIfBlank(window: BrowserWindow, drawn: Promise<void>): voi
   if (!isRestarted && (isRemembered() || app.commandLine.hasSwitch('disable-gpu'))) return;
   void isDrawnInTime(window, drawn).then((isInTime) => {
     if (!isInTime && !isRestarted) restart();
-    // If the window is late without the driver too, the cause is another, such as a locked screen.
+    // If the window is late without the driver too, the cause lies elsewhere, such as a locked screen.
     if (isInTime && isRestarted) remember();
   });
 }

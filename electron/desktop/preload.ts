@@ -1,4 +1,4 @@
-/** Gives the page a port to the engine and ways to raise its window and set its theme, and nothing else. */
+/** Gives the page a port to the engine and functions to raise its window and set its theme, and nothing else. */
 import { contextBridge, ipcRenderer } from 'electron';
 
 contextBridge.exposeInMainWorld('synodDesktop', {

@@ -1,4 +1,4 @@
-/** Quitting: asks first while something is running, and stops the engine in order. */
+/** Quitting: asks first while something is running, and stops the engine gracefully. */
 import { spawn } from 'node:child_process';
 import { app, type BrowserWindow, dialog, type MessageBoxOptions } from 'electron';
 import type { EngineClient } from '../serve/engine-socket.ts';
@@ -14,7 +14,7 @@ const ANSWER_WITHIN_MS = 5000;
 let stop = async (): Promise<void> => {};
 let isEnding = false;
 
-/** Quits in order, without a question. `restartWith`: then starts again with this switch. */
+/** Quits gracefully, without a question. `restartWith`: then starts again with this switch. */
 export async function quitNow({ restartWith }: { restartWith?: string } = {}): Promise<void> {
   if (isEnding) return;
   isEnding = true;

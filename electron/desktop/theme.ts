@@ -11,7 +11,7 @@ export function followTheme(): void {
   try {
     nativeTheme.themeSource = themeIn(readFileSync(path, 'utf8'));
   } catch {
-    // None was chosen.
+    // No theme was chosen.
   }
   ipcMain.on('synod:theme', (_event, given: unknown) => {
     if (themeIn(given) === nativeTheme.themeSource) return;
@@ -19,7 +19,7 @@ export function followTheme(): void {
     try {
       writeFileSync(path, nativeTheme.themeSource);
     } catch {
-      // The page remembers it too, and tells it at the next start.
+      // The page also stores the theme, and sends it at the next start.
     }
   });
 }

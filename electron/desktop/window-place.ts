@@ -12,13 +12,13 @@ export type Rectangle = z.infer<typeof rectangleSchema>;
 const placeSchema = rectangleSchema.extend({ isMaximized: z.boolean() });
 export type WindowBounds = z.infer<typeof placeSchema>;
 
-/** At least this many pixels of the window must be on a display each way, so that the user can find and move it. */
+/** At least this many pixels of the window must be on a display on each axis, so that the user can move it. */
 const IN_SIGHT = 100;
 
 /** Size on a display that is large enough. */
 const WANTED = { width: 1440, height: 900 };
 
-/** Room for the frame and the desktop's panels. Wayland tells neither. */
+/** Room for the frame and the desktop's panels. Wayland reports neither. */
 const MARGIN = 100;
 
 /** Place for the first start: centred in the display's work area, or maximized if that is small. */

@@ -36,7 +36,7 @@ export function createWindow(options: WindowOptions): BrowserWindow {
     minHeight: 560,
     show: false,
     title: 'Synod',
-    // On Linux it has the desktop's colours whatever the page's theme is. Alt shows it.
+    // On Linux the menu bar has the desktop's colours whatever the page's theme is. Alt shows it.
     autoHideMenuBar: true,
     icon: options.icon,
     backgroundColor: pageBackground(),

@@ -50,7 +50,7 @@ export interface JoinedEngine {
   readonly isOver: () => boolean;
   /** A command has opened the engine, not a console. */
   readonly isOfCommand: boolean;
-  /** It is of a release before 0.2, and ignores the fields that it does not know. */
+  /** The engine is from a release before 0.2, and ignores the fields that it does not know. */
   readonly isEarlier: boolean;
 }
 

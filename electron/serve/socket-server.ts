@@ -14,7 +14,7 @@ export const engineSocketPath = (stateDir: string): string => join(stateDir, 'en
 export interface EngineSocket {
   /** Whether another program is connected, or an operation that it began still runs. */
   readonly hasGuests: () => boolean;
-  /** Cuts the guests off. */
+  /** Disconnects the other programs. */
   readonly close: () => Promise<void>;
   readonly closeAfterGuests: () => Promise<void>;
 }

@@ -27,7 +27,7 @@ export interface ClientTable {
   readonly title: string;
   readonly headers: readonly string[];
   readonly rows: readonly (readonly string[])[];
-  /** For each row: whether its last cell tells of errors. */
+  /** For each row: whether its last cell reports errors. */
   readonly hasErrors?: readonly boolean[];
   /** For each row: its client. */
   readonly clients?: readonly Client[];

@@ -9,7 +9,7 @@ import {
 import { clientsSchema } from '../../cluster-node/shared/contract/faults/fault-traffic.ts';
 import { readBandwidth, readDuration, readPercent, readSize, type ParseFailure } from '../contract/quantities.ts';
 
-/** `worth`: of one bare unit, in the unit of the field. */
+/** `worth`: the value of one default unit, in the unit of the field. */
 const units: Record<FaultSetting['unit'], { bare: string; worth: number; quantity: string }> = {
   ms: { bare: 'ms', worth: 1, quantity: 'duration' },
   ratio: { bare: '%', worth: 0.01, quantity: 'percent' },
@@ -27,7 +27,7 @@ export function defaultUnitOf({ unit }: FaultSetting): string {
   return units[unit].bare;
 }
 
-/** A value of the setting as a number of its bare unit. */
+/** Converts a value of the setting to its default unit. */
 export function inDefaultUnit({ unit }: FaultSetting, value: number): number {
   return Number((value / units[unit].worth).toFixed(1));
 }

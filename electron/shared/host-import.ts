@@ -20,12 +20,12 @@ export function hostLoginOf(host: ImportableHost): HostAddress {
   return { name, alias, address, port, user, auth: { kind: 'default' }, via: null, transport: 'builtin' };
 }
 
-/** The same for two entries that reach the same login in the same way. */
+/** A key that is equal for two entries with the same login and route. */
 export function loginKey({ address, port, user, alias, via }: HostAddress): string {
   return JSON.stringify([address, port, user, alias, via]);
 }
 
-/** The inventory has a label for it that the host in the fleet lacks. */
+/** Whether the inventory has a label that the fleet's host lacks. */
 export function hasNewLabels(offered: ImportableHost, known: HostAddress): boolean {
   return Object.entries(hostLoginOf(offered).labels ?? {}).some(([key, value]) => labelOf(known, key) !== value);
 }

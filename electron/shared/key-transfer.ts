@@ -24,7 +24,7 @@ const EXAMPLES = 20;
 
 export interface ExportPart {
   readonly text: string;
-  /** So far. */
+  /** The number of keys exported so far. */
   readonly keys: number;
   readonly revision: number;
   /** Such as "2,000 of 9,000 keys, 110 KiB/s, 50 s left". */
@@ -32,10 +32,10 @@ export interface ExportPart {
 }
 
 const LEAST_PAGE_BYTES = 64 * 1024;
-/** Long beside the round trips that each page costs, and short enough to show progress. */
+/** Time per page: long compared with the round trips that each page costs, and short enough to show progress. */
 const PAGE_MS = 10_000;
 
-/** The size of the next page, on a line that took this long for so many bytes. */
+/** The size of the next page, given that `bytes` took `tookMs` to transfer. */
 export function nextPageBytes(bytes: number, tookMs: number): number {
   return Math.max(LEAST_PAGE_BYTES, Math.min(Math.round((bytes * PAGE_MS) / tookMs), MAX_PAGE_BYTES));
 }
@@ -144,7 +144,7 @@ async function* batchesOf({ file, withLeased }: ImportSource): AsyncGenerator<Ke
 
 const checksumOf = (pairs: readonly KeyValuePair[]) => fingerprint(JSON.stringify(pairs));
 
-/** Writes batch after batch. Whoever stops asking stops the import between two of them. */
+/** Writes the batches in order. A caller that stops iterating stops the import between two batches. */
 export async function* runImport(
   write: (batch: ImportBatch) => Promise<ImportResult>,
   plan: ImportPlan,

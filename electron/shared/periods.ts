@@ -34,7 +34,7 @@ export function episodesOf<T extends Period>(periods: readonly T[], gapMs = SAME
   return episodes;
 }
 
-/** Those of `sorted` that overlap the period. They must follow each other in time, as samples do. */
+/** The items of `sorted` that overlap the period. They must follow each other in time, as samples do. */
 export function itemsDuring<T extends Period>(sorted: readonly T[], period: Period): T[] {
   let [first, end] = [0, sorted.length];
   while (first < end) {

@@ -34,8 +34,8 @@ export function reportIn({ report, causes, effect }: IncidentExplanation): Incid
 const UNRESOLVED_MS = 2000;
 
 /**
- * The findings by their part in the story. `todo` has one finding for each different next step. It includes nodes that
- * still have the same problem, even if theirs began too late to explain the effect. If nothing else happened, it
+ * The findings by their role in the incident. `todo` has one finding for each different next step. It includes nodes
+ * that still have the same problem, even if theirs began too late to explain the effect. If nothing else happened, it
  * includes a client whose leak has done no harm yet. `stillDown` has those of the `others` whose node must be started.
  */
 export function findingsIn({
@@ -150,7 +150,7 @@ function escaped(text: string): string {
   });
 }
 
-/** `timeZone` must be that of the explanation's sentences. */
+/** `timeZone` must match the time zone of the explanation's sentences. */
 export function postMortemMarkdown(
   explanation: IncidentExplanation,
   { cluster, timeZone, incident }: { cluster: string; timeZone: string; incident?: Symptom | undefined },

@@ -32,7 +32,7 @@ export function findTargets<N extends Target>(text: string, among: Candidates<N>
   return [...found];
 }
 
-/** As `findTargets`. Of nodes that fit equally well it takes the first. */
+/** Like `findTargets`, but takes the first of several equally suitable nodes. */
 export function findTargetsIn({ nodes, leader }: ClusterView, text: string): NodeView[] | string {
   return findTargets(text, {
     nodes,

@@ -54,7 +54,7 @@ export function formatZonedTime(unixMs: number, timeZone?: string): string {
   return `${formatTime(unixMs, timeZone).slice(0, 19)} ${offset === '+00:00' ? 'UTC' : offset}`;
 }
 
-/** Whether the text, such as "15m", means another moment each time that it is read. */
+/** Whether the text, such as "15m", means a different time whenever it is read. */
 export const isRelativeTime = (text: string): boolean => typeof ageIn(text) === 'number';
 
 function parse(typed: string, { nowUnixMs, timeZone }: TimeContext): number | TimeFields | ParseFailure {
@@ -98,7 +98,7 @@ function isTimeOfDay(time: number | TimeFields | ParseFailure): time is TimeFiel
   return typeof time !== 'number' && !('kind' in time) && (time.day ?? time.daysAgo ?? time.weekday) === null;
 }
 
-/** Finds the moment. If the text leaves day or year open, it is the last one up to now, or the first one from `after` on. */
+/** Resolves the fields to a time. Without a day or year: the last match up to now, or the first from `after` on. */
 function locate(time: TimeFields, context: TimeContext, after?: number): number | ParseFailure {
   const { year, month, day, weekday, daysAgo, sinceMidnightMs, timeZone = context.timeZone } = time;
   const [originUnixMs, direction] = after === undefined ? [context.nowUnixMs, -1] : [after, 1];

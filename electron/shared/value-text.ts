@@ -13,7 +13,7 @@ export function bytesOfBase64(base64: string): Uint8Array<ArrayBuffer> {
 
 export function base64OfBytes(bytes: Uint8Array): string {
   const chunks: string[] = [];
-  // In pieces, because browsers limit the number of arguments of a call. Spreading them takes many times as long.
+  // In chunks, because browsers limit the number of arguments of a call. Spreading them takes many times as long.
   for (let at = 0; at < bytes.length; at += 8192)
     chunks.push(Reflect.apply(String.fromCharCode, null, bytes.subarray(at, at + 8192)));
   return btoa(chunks.join(''));

@@ -1,4 +1,4 @@
-/** Makes a drill's moves in the simulated world. Virtual time passes only in `waitUntil`. */
+/** Performs a drill's actions in the simulated world. Virtual time passes only in `waitUntil`. */
 import type { ConfigurationChange } from '../../cluster-node/shared/contract/cluster/configuration.ts';
 import { formatDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import { exampleMember } from '../../cluster-node/programs/simulator/example-member.ts';
@@ -69,7 +69,7 @@ export class DrillPlayer {
     return this.waitUntil(this.#watch('healthy'), withinMs) && this.waitUntil(this.#watch('writes'), withinMs);
   }
 
-  /** Returns the move's outcome. null: the simulator cannot make it. */
+  /** Returns the action's outcome. null: the simulator cannot perform it. */
   make(move: DrillAction): string | null {
     const { world } = this.#cluster;
     const beganMs = world.nowMs;

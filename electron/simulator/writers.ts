@@ -23,7 +23,7 @@ export class SimulatedWriters {
   readonly #attempts = new WriterRotation();
   /** When each failed call ended. */
   readonly #failedAtMs = new Map<ClientOperation, number>();
-  /** Each yields when it waits for the next step of time. */
+  /** Each writer yields when it waits for the next step of time. */
   readonly #writers: readonly Generator<void>[];
 
   constructor(cluster: SimulatedCluster, faults: SimulatedFaults, budgetMs: number) {

@@ -8,7 +8,7 @@ import { manifestOf } from './packages.ts';
 export function bundledByEsbuild(metafile: Metafile, root: string): string[] {
   const inputs = Object.values(metafile.outputs).flatMap((output) => Object.entries(output.inputs));
   const files = inputs.filter(([, input]) => input.bytesInOutput > 0).map(([path]) => resolve(root, path));
-  // It adds helpers of its own.
+  // esbuild adds helpers of its own.
   return [...files, manifestOf('esbuild', root)];
 }
 
@@ -31,7 +31,7 @@ function filesOfModule(id: string, root: string): string[] {
   if (id.startsWith('\0')) return [manifestOf(id.slice(1), root)];
   const file = resolve(id.replace(/\?.*/, ''));
   if (!file.endsWith('.css')) return [file];
-  // These are replaced by their text before the bundler sees them.
+  // Imported style sheets are inlined before the bundler sees them.
   const imports = readFileSync(file, 'utf8').match(/(?<=^@(?:import|plugin) ["'])[^."'][^"']*/gm) ?? [];
   return [file, ...imports.map((specifier) => manifestOf(specifier, file))];
 }

@@ -1,4 +1,4 @@
-/** The notices that go with every copy of Synod: of the bundled packages, and of what ships without a bundler's knowledge. */
+/** The licence notices shipped with Synod: for bundled packages, and for components that no bundler sees. */
 import { globSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { HOST_RUNTIME_VERSION } from '../../engine/state/computer/host-runtime.ts';

@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
 import type { LicenceNotice } from '../../shared/notices.ts';
 
-/** Passing on their text and copyright lines is all that these ask of Synod. */
+/** Licences that only require Synod to pass on their text and copyright lines. */
 const KNOWN_LICENCES = new Set([
   '0BSD',
   'Apache-2.0',
@@ -31,7 +31,7 @@ const manifestSchema = z.object({
   name: z.string(),
   version: z.string(),
   license: z.string().optional().catch(undefined),
-  /** npm's former way to say it. */
+  /** npm's deprecated form of `license`. */
   licenses: z.array(z.object({ type: z.string() })).catch([]),
   dependencies: z.record(z.string(), z.string()).catch({}),
 });
@@ -41,7 +41,7 @@ type Package = z.infer<typeof manifestSchema> & { readonly folder: string };
 export function packageNotices(bundled: readonly string[], root: string): LicenceNotice[] {
   const packages = new Map<string, { owner: Package; files: string[] }>();
   const owners = new Map<string, Package>();
-  // Grows while it is read.
+  // The set grows during iteration.
   const queue = new Set(bundled.toSorted());
   for (const file of queue) {
     const owner = owners.get(dirname(file)) ?? packageOf(file);
@@ -69,7 +69,7 @@ function noticeOf({ name, version, license, licenses, folder }: Package, files: 
   if (!legalFilesIn(folder).some((file) => LICENCE_FILE.test(file)) && !LICENSED_IN_COMMENTS.has(name))
     throw refuse('it has no licence file', orListIt('LICENSED_IN_COMMENTS'));
 
-  // Code that a package has taken from others has its licence in a folder on the way to it, or in a comment.
+  // Third-party code within a package has its licence in one of its parent folders, or in a comment.
   const folders = [...new Set(files.flatMap(ancestors))].filter((path) => path.startsWith(folder)).sort();
   const texts = folders.flatMap((path) => legalFilesIn(path).map((file) => readLicenceText(join(path, file))));
   // Only a helper of Vite is bundled, and none of the many packages that its licence goes on to list.
@@ -83,7 +83,7 @@ const legalFilesIn = (folder: string) =>
     .flatMap((entry) => (entry.isFile() && LEGAL_FILE.test(entry.name) ? [entry.name] : []))
     .sort();
 
-/** Each one once. The bundlers' "legal comments" are only those with a mark, which many lack. */
+/** Returns each copyright comment once. The bundlers' "legal comments" need a marker, which many comments lack. */
 export function copyrightComments(files: readonly string[]): string[] {
   const hasCopyright = (text: string) => /copyright/i.test(text);
   const sources = files.map(readLicenceText).filter(hasCopyright);
@@ -113,7 +113,7 @@ function packageOf(file: string): Package {
   throw new Error(`${file} is bundled, but it belongs to no package, so its licence is unknown.`);
 }
 
-/** The nearest first. */
+/** The parent folders of a path, nearest first. */
 function ancestors(path: string): string[] {
   const parent = dirname(path);
   return parent === path ? [] : [parent, ...ancestors(parent)];

@@ -197,7 +197,7 @@ async function tokenIn({ tokenStdin, tokenFile }: ReceiverOptions, url: string):
 
 const PROXY = 'cluster configure --proxy URL';
 
-/** The option that mends each cause. */
+/** The option that fixes each cause of a failed delivery. */
 const mendedBy: Readonly<Partial<Record<DeliveryFailureCause, string>>> = {
   untrusted: 'alert add --ca-file FILE',
   token: 'alert add --token-stdin',

@@ -62,7 +62,7 @@ export const clientsCommand = command('clients', {
     const nodeId = given.node === undefined ? undefined : findNode(cluster, given.node).nodeId;
     const traffic = topTrafficRows(await client.clients.traffic({ clusterId, nodeId, period }), given);
     if (traffic.countedBy.length === 0) throw nothingKnown(traffic, period === undefined);
-    // Sizes are known only for now.
+    // Prefix sizes are available only for the present, not for a past period.
     const scanned = period === undefined ? await client.clients.sizes({ clusterId, nodeId }) : null;
     const sizes = scanned?.sizes ? topPrefixSizes(scanned.sizes, given.count) : null;
     const notKnown = [...new Set([...traffic.notKnown, ...(scanned?.notKnown ?? [])])];

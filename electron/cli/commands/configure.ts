@@ -66,7 +66,7 @@ export const configureCommand = command('cluster configure <cluster>', {
   },
 });
 
-/** What is not given stays. null: no proxy. Throws UsageError, which never quotes a value. */
+/** Omitted options keep their values. null: no proxy. Throws UsageError, which never quotes a value. */
 async function proxyIn(
   given: OptionValues<typeof proxyOptions>,
   present: ProxySettings | undefined,

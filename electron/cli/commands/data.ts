@@ -31,7 +31,7 @@ export const readOptions = {
   '--at <time>': 'read at an earlier point in time: a relative time (15m), a time of day (14:02), or a date and time',
   ...identityOption,
 };
-/** For a change that is shown first. */
+/** The options of a change that is previewed first. */
 export const previewedOptions = { ...clusterOption, ...yesOption, ...whyOption };
 
 export type ReadTarget = Awaited<ReturnType<typeof resolveReadTarget>>;

@@ -59,7 +59,7 @@ export const runOptions = {
 };
 type RunOptions = CommandArgs<typeof runOptions>;
 
-/** `seed`: that of the earlier run, if `given` names one. Throws UsageError. */
+/** `seed` is the earlier run's seed, if `given` names a run. Throws UsageError. */
 export async function findDrill(
   client: ReadOnlyClient,
   given: string,
@@ -141,7 +141,7 @@ async function ordersFor(client: EngineClient, given: string[], options: RunOpti
   for (const file of files) {
     const drill = { ...file, clusterId };
     const preview = await client.drills.check(drill);
-    // All before the first refusal, because its option allows them all. `printNote` would rewrite a command that calls synod.
+    // Print all commands before any refusal: one option allows them all. `printNote` would rewrite calls of synod.
     if (hasCommands(preview)) print(describeCommands(preview), 'stderr');
     checked.push({ drill, preview });
   }
@@ -153,7 +153,7 @@ async function ordersFor(client: EngineClient, given: string[], options: RunOpti
   return orders;
 }
 
-/** `name`: that of the cluster. */
+/** `name` is the cluster's name. */
 async function agreedOrder(
   drill: DrillInput,
   preview: DrillPreview,

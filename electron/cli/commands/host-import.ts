@@ -46,7 +46,7 @@ interface Imported {
   readonly host: HostView | null;
   readonly failure: Failure | null;
   readonly isNew: boolean;
-  /** It was in the fleet, and got labels of the inventory. */
+  /** The host was already in the fleet, and received labels from the inventory. */
   readonly isRelabelled?: boolean;
 }
 
@@ -201,7 +201,7 @@ async function importHosts(
     const [{ alias }, login, given] = [offered, hostLoginOf(offered), optionsFor(offered)];
     try {
       const { inFleetAs } = 'login' in offered ? offered : await client.hosts.resolve({ alias });
-      // Another command has added it meanwhile.
+      // Another command has added the host meanwhile.
       if (inFleetAs !== null && !byName.has(inFleetAs)) await readFleet();
       const known = byName.get(inFleetAs ?? '') ?? byLogin.get(loginKey(login));
       noteUnusedAddresses(offered, known);

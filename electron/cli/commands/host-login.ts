@@ -133,7 +133,7 @@ Exit code 2 means that you did not confirm the change, or that some nodes are no
       const change = await changeOf(findHost(await client.fleet.get(), given.host).hostId, given.host, given);
       const preview = await client.hosts.previewChange(change);
       if (preview.restartsNodes === undefined && hasOwnNetwork(given)) throw engineTooOld();
-      // For an engine of an earlier release, which does not say it: the first step is the login.
+      // An engine of an earlier release omits `restartsNodes`, so infer it. The first step is the login.
       const { consents, restartsNodes = given.address !== undefined && preview.runs.length > 1 } = preview;
       await confirmPreview({ ...given, yes: given.yes || !restartsNodes }, preview);
       const { host, operationIds, waiting, remedies } = await client.hosts.change({ ...change, consents });
@@ -192,7 +192,7 @@ export function hostAuthOf(given: LoginOptions): HostAuth {
   return { kind: 'default' };
 }
 
-/** Such an engine would ignore the options. */
+/** The error for an engine of an earlier release, which would ignore the options. */
 function engineTooOld(): UsageError {
   return new UsageError(
     'the running console is an earlier release that does not support separate node addresses; close it first',
@@ -281,7 +281,7 @@ async function withoutTrace(
   if (!isNameFree && (await named()) !== undefined) return await add();
   const forget = async (): Promise<void> => {
     const added = await named();
-    // Since the caller looked, another command may have added a host of that name and reached it.
+    // Since the caller checked, another command may have added a host of that name and reached it.
     if (isNameFree && added?.facts) return;
     if (added !== undefined) await client.hosts.remove({ hostId: added.hostId, confirmName: name });
   };

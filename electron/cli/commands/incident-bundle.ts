@@ -1,4 +1,4 @@
-/** A period in one file. */
+/** Commands for bundles, which hold a period's diagnostic data in one file. */
 import { accessSync, constants, existsSync, openAsBlob, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { readBundle } from '../../contract/bundle.ts';

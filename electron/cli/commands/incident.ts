@@ -172,7 +172,7 @@ async function clusterOfIncident(client: EngineClient, id: string): Promise<stri
   return undefined;
 }
 
-/** There is a `period` if recordings can tell its cause. Throws UsageError. */
+/** The result has a `period` if flight records can explain the incident. Throws UsageError. */
 export async function findIncident(client: EngineClient, id: string) {
   const only = await clusterOfIncident(client, id);
   const clusters = await observedClusters(client, only);

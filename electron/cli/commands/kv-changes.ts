@@ -1,4 +1,4 @@
-/** Who changed which keys and when, and taking that back. */
+/** Lists who changed which keys and when, and undoes changes. */
 import { ORPCError } from '@orpc/client';
 import type { ListedChange } from '../../../cluster-node/shared/contract/clients/key-changes.ts';
 import {
@@ -98,7 +98,7 @@ export const keyChangeCommands = [
       const order = { ...where, ...filter, upTo, limit: given.count };
       const ask = (archive?: ArchiveAccess) =>
         readWithAdvice(client, where.clusterId, () => client.kv.changes({ ...order, archive }));
-      // A plain look at the latest changes should not wait for a replay.
+      // A plain listing of the latest changes should not wait for a replay.
       const isPlain = [given.from, given.to, given.revision, given.identity].every((one) => one === undefined);
       let list = await ask(isPlain ? undefined : where.archive);
       if (list.changes.length === 0 && list.unread?.archivedUpTo) list = await ask(where.archive);
@@ -151,7 +151,7 @@ It is safe to run the command again.`,
       await requirePatterns(client, { clusterId, ...question });
       const preview = await callWithAdvice(client, clusterId, () => client.kv.previewUndo({ clusterId, ...question }));
       const { plan, tallies, change } = preview;
-      // With --seen, the run finds the revisions of the run before, and so the way back.
+      // With --seen, run anyway: that finds the previous run's revisions, which are needed to reverse it.
       if (plan.total === 0 && !(given.yes && question.seen !== null))
         return printResult(given, { tallies, revisions: [], undoCommand: null }, withoutWrites(preview));
       const { target } = question;
@@ -237,7 +237,7 @@ function describe(change: ListedChange): string {
   return `Revision ${revision} ${changeText(change)} ${keys}${made}.`;
 }
 
-/** Throws CommandFailure if no key is as it was, and none can be taken back. */
+/** Throws CommandFailure if no key is already in its earlier state, and none can be reverted. */
 function withoutWrites({ title, tallies, notes = [], warnings }: UndoPreview): () => string[] {
   const same = tallies.same.count;
   if (same === 0 && skippedKeyCount(tallies) > 0)
@@ -254,7 +254,7 @@ function withoutWrites({ title, tallies, notes = [], warnings }: UndoPreview): (
   return () => [`${title}.`, `Nothing to undo: ${why}.`, ...notes, ...warnings];
 }
 
-/** Ctrl-C stops after the running step. A failure has the commands that go on and that go back. */
+/** Ctrl-C stops after the running step. A failure includes the commands that continue and reverse the undo. */
 async function follow(
   client: EngineClient,
   order: UndoRequest,

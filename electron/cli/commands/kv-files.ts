@@ -167,7 +167,7 @@ async function save(parts: AsyncGenerator<ExportPart>, path: string): Promise<Pi
     await rm(aside, { force: true });
     clearLiveLines();
     stopListening();
-    // Otherwise the process would wait for the page that is on its way.
+    // Otherwise the process would wait for the page that is in flight.
     if (pressed.signal.aborted) interrupt();
     else await parts.return(undefined);
   }

@@ -11,7 +11,7 @@ import { printNote } from '../context.ts';
 import { hintsFor } from '../hints.ts';
 import { indented, type OutputLines, labelledLines } from '../lines.ts';
 
-/** Throws CommandFailure if it is refused. */
+/** Throws CommandFailure if the plan is refused. */
 export function checkPlan(plan: Pick<ClusterPlan, 'refusals' | 'remedies'>, state = 'Nothing was changed.'): void {
   const nextStep = `${state} Fix the problem, then run the command again.`;
   checkRefusals(plan, { kind: 'planRefused', step: 'plan', nextStep });

@@ -1,4 +1,4 @@
-/** Gives a cluster other data: from a backup, from what was set aside, or from the disks that are left. */
+/** Replaces a cluster's data: from a backup, from what was set aside, or from the disks that are left. */
 import { formatBytes, formatList, utcTime } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { revisionBumpSchema, DEFAULT_REVISION_BUMP } from '../../contract/backup.ts';
 import type { RecoveryPreview } from '../../contract/recovery.ts';
@@ -45,7 +45,7 @@ const restoreOptions = {
   ...sourceOptions,
 };
 
-/** A plain backup on this computer. `pinned`: options that lead to the same one later. */
+/** A plain backup on this computer. `pinned`: options that select the same backup later. */
 interface Opened {
   readonly path: string;
   readonly name: string;
@@ -204,7 +204,7 @@ Exit code 2 means that you did not confirm, so nothing was changed.`,
         survivors: preview.nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId),
         confirmName: name,
         consent: preview.consent,
-        // Who has typed the name has read the warning.
+        // A user who has typed the name has also seen the warning.
         acceptLoss: given.acceptLoss === true || (preview.losesAll && !hasConsent(given)),
         why: given.why ?? null,
       });

@@ -163,7 +163,7 @@ async function showAddress(url: string, options: DemoOptions): Promise<void> {
   await waitForInterrupt();
 }
 
-/** Opens a window and waits until it is closed or Ctrl-C is pressed. Returns false if there is none to be had. */
+/** Opens a window and waits until it is closed or Ctrl-C is pressed. Returns false if no window can be opened. */
 async function showWindow(place: DemoFolder, opened: Opened, newUrl: () => string): Promise<boolean> {
   printNote('Opening the console …');
   const electron = await openElectronWindow(place.stateDir, distDir, {
