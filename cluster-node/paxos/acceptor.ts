@@ -145,8 +145,8 @@ export class Acceptor {
   }
 
   /**
-   * An entry reported as decided was chosen under its own ballot or a lower one, which binds every higher one. So this is
-   * false unless a disk has forgotten what it confirmed.
+   * Whether `chosen` conflicts with the entry accepted here. A decided entry was chosen under its own ballot or a lower
+   * ballot, which binds all higher ballots. So this is false unless a disk has lost an acknowledged write.
    */
   contradicts(chosen: PaxosEntry): boolean {
     const known = this.#parts.log.get(chosen.slot);

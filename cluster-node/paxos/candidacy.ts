@@ -106,7 +106,8 @@ export class Candidacy {
     const { out, log, heartbeatMs, maxBatchBytes } = this.#parts;
     const { atMs } = this.#questions.get(member) ?? NEVER;
     const report = this.#reports.get(member);
-    // A member that has reported everything is told that other reports are still coming. Otherwise it would start an election itself.
+    // A member that has reported everything is notified that other reports are still coming. Otherwise it would start
+    // an election itself.
     if (report?.isComplete) return this.#pagedAtMs > atMs || this.#isPaging();
     // The other member probably holds the same undecided values.
     const isLong = report !== undefined || log.undecidedBytes > maxBatchBytes;
@@ -232,7 +233,7 @@ export class Candidacy {
   }
 
   /**
-   * A ballot has one value per slot, so a reported entry can be skipped if this node accepted one under the same
+   * A ballot has one value per slot, so a reported entry can be skipped if this node accepted an entry under the same
    * ballot.
    */
   #isOwn({ slot, ballot }: PaxosEntry): boolean {

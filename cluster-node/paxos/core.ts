@@ -162,7 +162,7 @@ export class PaxosCore {
     return this.#election.extraPatienceMs;
   }
 
-  /** What the acceptor holds above a slot that is applied; null while the disk has lost some of that. */
+  /** The accepted entries above an applied slot; null while any of them is in a faulty slot. */
   acceptedAbove(slot: Slot): PaxosEntry[] | null {
     const log = this.#log;
     if (log.lostSlots > 0) return null;
@@ -360,7 +360,7 @@ export class PaxosCore {
     this.#peers.onReply(peer, message, this.#out.nowMs);
     if (this.#peers.isStranger(peer)) return;
     this.#proposer.onForeignPromise(message.promised);
-    // It missed phase 1; until it promises this ballot it counts neither for slots nor for reads.
+    // The peer missed phase 1; until it promises this ballot it counts neither for slots nor for reads.
     const { leadership } = this.#proposer;
     if (leadership !== null && message.promised < leadership.ballot) leadership.sendNotice(peer.member);
   }

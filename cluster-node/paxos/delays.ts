@@ -1,29 +1,29 @@
 /**
- * The election timeout in force. It is the configured one on quiet hosts, and grows with the delays that this node has
- * seen lately: its own stalls, and heartbeats that came late. A leader on starved hosts is then not replaced by another
- * that would do no better. One delay may be an accident, so the second longest counts.
+ * The election timeout in force. It is the configured timeout on quiet hosts, and grows with the delays that this node
+ * has seen lately: its own stalls, and heartbeats that came late. A leader on starved hosts is then not replaced by
+ * another that would do no better. One delay may be an accident, so the second longest counts.
  */
 
 const TIMEOUT_PER_DELAY = 4;
 /** About what etcd always waits. A longer delay is an outage, and says nothing about how the hosts usually run. */
 const MAX_MS = 1500;
 const REMEMBERED_MS = 30_000;
-/** Limits how many delays are remembered. */
+/** Delays that are closer together count as one, which limits how many delays are stored. */
 const APART_MS = 200;
-/** For its first rounds of heartbeats a process is slow on any host. */
+/** During its first heartbeat rounds, a process is slow on any host. */
 const STARTING_ROUNDS = 40;
 
 export class AdaptiveElectionTimeout {
   timeoutMs: number;
   readonly #configuredMs: number;
-  /** In the order in which they ended. */
+  /** Recent delays, ordered by their end time. */
   #seen: { ms: number; readonly atMs: number }[] = [];
 
   constructor(configuredMs: number) {
     this.timeoutMs = this.#configuredMs = configuredMs;
   }
 
-  /** Something has happened now, `ms` later than it should have. `rounds`: the age of the youngest node involved. */
+  /** Records that an event occurred `ms` late. `rounds`: the age of the youngest node involved. */
   note(ms: number, nowMs: number, rounds: number): void {
     if (rounds < STARTING_ROUNDS || ms * TIMEOUT_PER_DELAY <= this.#configuredMs || ms > MAX_MS) return;
     const last = this.#seen.at(-1);
@@ -33,7 +33,7 @@ export class AdaptiveElectionTimeout {
     this.#derive();
   }
 
-  /** Once a heartbeat interval. */
+  /** Call this once per heartbeat interval. */
   onRound(nowMs: number): void {
     if (nowMs - (this.#seen[0]?.atMs ?? nowMs) < REMEMBERED_MS) return;
     this.#seen = this.#seen.filter(({ atMs }) => nowMs - atMs < REMEMBERED_MS);

@@ -18,7 +18,7 @@ import type { PeerState, Peers } from './peers.ts';
 const MAX_BACK_OFF_DOUBLINGS = 4;
 /** Each direction has its own connection, so a dead member's last messages may come this long after the break. */
 const STALE_HEARTBEATS = 0.1;
-/** The most that slow disks add to a campaign's time, in election timeouts. */
+/** The maximum time that slow disks add to a campaign, in election timeouts. */
 const MAX_SLOW_TIMEOUTS = 15;
 /** The candidate syncs its promise, then the voters do, and each may have to wait for an earlier sync. */
 const SYNCS_PER_CAMPAIGN = 4;
@@ -50,7 +50,7 @@ export class Election {
   #contactAtMs = 0;
   #dueAtMs: number | null = null;
   #failures = 0;
-  /** What a campaign has to allow for disks: the most since the last leader. */
+  /** The extra time that a campaign allows for slow disks: the maximum since there was last a leader. */
   #slowMs = 0;
   #highestSeenAtMs = 0;
   /** The first prepare of the latest campaign that this node has heard. */
@@ -82,7 +82,7 @@ export class Election {
     return true;
   }
 
-  /** Discounts `ms` of the silence of leader and rivals. */
+  /** Subtracts `ms` from the time for which the leader and rival candidates have been silent. */
   excuse(ms: number): void {
     this.#contactAtMs = Math.min(this.#parts.out.nowMs, this.#contactAtMs + ms);
     if (this.#dueAtMs !== null) this.#dueAtMs += ms;
@@ -133,7 +133,7 @@ export class Election {
   /**
    * Backs off after a campaign that failed because this node had too much to catch up on. Its prepares delayed the
    * other members, which are less far behind. Without this wait it would retry before their timers expire, and they
-   * would never get a turn.
+   * would never get to campaign.
    */
   failedBehind(): void {
     this.#failures += 1;
@@ -151,13 +151,13 @@ export class Election {
     return this.#parts.delays.timeoutMs - this.#parts.options.electionTimeoutMs + this.#slowMs;
   }
 
-  /** Call this on every tick without a leader. Heartbeats tell how slow disks are, also while a sync is under way. */
+  /** Call this on every tick without a leader. Heartbeats report disk latency, even during a sync. */
   allowForDisks(quorumSyncMs: number): void {
     const longestMs = MAX_SLOW_TIMEOUTS * this.#parts.options.electionTimeoutMs;
     this.#slowMs = Math.min(longestMs, Math.max(this.#slowMs, SYNCS_PER_CAMPAIGN * quorumSyncMs));
   }
 
-  /** A rival needs as long as this node does. One whose disk is stuck is not waited for. */
+  /** A rival candidate needs as much time as this node. A rival whose disk is stuck is not waited for. */
   #shouldYieldToRival(): boolean {
     const { out, peers } = this.#parts;
     const rival = peers.get(ballotMemberSlot(this.highestSeen));
@@ -192,7 +192,7 @@ export class Election {
     if (out.nowMs < this.#dueAtMs) return false;
     const isNeeded = peers.isQuorumConnected(out.nowMs) && peers.contentPeer(out.nowMs) === undefined;
     if (isNeeded && !this.#shouldYieldToRival()) return true;
-    // Not allowed yet. Draw a new delay, or all nodes that wait for the same condition would start at the same moment.
+    // Not allowed yet. Draw a new delay, or all nodes that wait for the same condition would start at the same time.
     this.#dueAtMs = out.nowMs + options.heartbeatMs * jitter.draw();
     return false;
   }

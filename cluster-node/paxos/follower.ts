@@ -11,7 +11,7 @@ export class FollowerProgress {
   awaitsUpTo: Slot = 0;
   durableUpTo: Slot = 0;
   receivedUpTo: Slot = 0;
-  /** Everything up to here was sent, is decided, or both. */
+  /** Every slot up to this one has been sent, is decided, or both. */
   sentUpTo: Slot;
   readonly #window: SendWindow;
   /** Unacknowledged accepts, in slot order. */
@@ -28,7 +28,7 @@ export class FollowerProgress {
     this.#owesSinceMs = nowMs;
   }
 
-  /** How many bytes it may be sent now. */
+  /** How many bytes may be sent to the follower now. */
   get roomBytes(): number {
     return this.#window.roomBytes;
   }
@@ -56,15 +56,15 @@ export class FollowerProgress {
     if (answered > 0) this.#inFlight.splice(0, answered);
   }
 
-  /** Whether its answer is so late that the missing entries should be resent. */
+  /** Whether the follower's answer is so late that the missing entries should be resent. */
   isOverdue(nowMs: number): boolean {
     const patience = PATIENCE_HEARTBEATS * 2 ** Math.min(this.#failures, MAX_PATIENCE_DOUBLINGS);
     return nowMs - this.#owesSinceMs >= patience * this.#heartbeatMs;
   }
 
   /**
-   * Resends from the last durable slot: entries that it had only received may have been lost in a crash, and others in
-   * transit.
+   * Resends from the last durable slot: entries that the follower had only received may have been lost in a crash, and
+   * others in transit.
    */
   beginAgain(nowMs: number): void {
     this.#failures += 1;

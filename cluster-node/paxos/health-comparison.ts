@@ -10,17 +10,20 @@ import type { CoreMembership } from './membership.ts';
 import type { EffectOutbox } from './outbox.ts';
 import type { PeerState, Peers } from './peers.ts';
 
-/** A figure is much worse when it is this many times as high, */
+/** A latency counts as much worse when it is this many times as high as the other node's. */
 const WORSE_RATIO = 5;
-/** and higher by this many milliseconds, because nobody notices smaller delays. */
+/** Sync latency must also be higher by this many milliseconds, because nobody notices smaller delays. */
 const WORSE_SYNC_MS = 20;
-/** The same for the event loop. Leading alone causes a smaller lag than this, and that lag would only move with the leader. */
+/** The minimum difference in event loop lag. Leading alone causes less lag, which would only move with the leader. */
 const WORSE_LAG_MS = 150;
 /** A leader hands over after this many heartbeats in a row with a much worse figure. */
 const WORSE_HEARTBEATS = 20;
-/** Election timeouts between two hand-overs of this node. Two nodes that are slow by turns would otherwise keep swapping leadership. */
+/** Election timeouts between this node's hand-overs, or two alternately slow nodes would keep swapping leadership. */
 const QUIET_TIMEOUTS = 40;
-/** The same for a full disk, with which a node cannot lead: it asks the same node again sooner, and another one at once. */
+/**
+ * The pause between hand-overs when the disk is full. Such a node cannot lead, so it asks the same target again sooner,
+ * and a different target at once.
+ */
 const QUIET_TIMEOUTS_DISK_FULL = 4;
 
 export const UNMEASURED_HEALTH: NodeHealth = { syncMs: 0, loopLagMs: 0, isDiskFull: false };
@@ -38,7 +41,7 @@ interface Parts {
 }
 
 export class HealthComparison {
-  /** This node's own figures. */
+  /** This node's own health measurements. */
   own: NodeHealth = UNMEASURED_HEALTH;
   #worseRounds = 0;
   #last = { target: 0, atMs: Number.NEGATIVE_INFINITY };

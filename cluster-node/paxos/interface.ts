@@ -15,7 +15,7 @@ export const DEFAULT_UNDECIDED_BYTES = 64 * 1024 * 1024;
 /** The core's construction options. Times are in milliseconds. */
 export interface CoreOptions {
   readonly self: MemberSlot;
-  /** In force at the first slot that is not decided here. `self` may be a learner in it, or (once removed) not in it at all. */
+  /** The configuration at the first undecided slot. `self` may be a learner in it, or (once removed) absent. */
   readonly configuration: Configuration;
   /** The latest barrier among the slots that are decided here. Default: there is none. */
   readonly barrier?: Barrier | null;
@@ -44,7 +44,7 @@ export interface CoreOptions {
    * wait for the send window. It is called only when a limit is reached. Default: no value is urgent.
    */
   readonly isUrgent?: (value: Uint8Array) => boolean;
-  /** With a quorum within this round trip, a leader has only one small batch undecided at a time. Default: no member is near. */
+  /** With a quorum within this round-trip time, only one small batch is undecided at a time. Default: disabled. */
   readonly nearMs?: number;
   /** Byte limit on the values in one accept, promise page or catch-up page. */
   readonly maxBatchBytes: number;
@@ -71,7 +71,10 @@ export interface RecoveredState {
 export type DurableRecord =
   | { readonly kind: 'promised'; readonly ballot: Ballot }
   | { readonly kind: 'accepted'; readonly entry: PaxosEntry }
-  /** Knowledge, not a vote: may be lost in a crash without harm, so only snapshots wait for it. Entries up to it, or a snapshot, are on disk. */
+  /**
+   * Not a vote, so a crash may lose this record without harm, and only snapshots wait for it. The entries up to `upTo`,
+   * or a snapshot of them, are on disk.
+   */
   | { readonly kind: 'decided'; readonly upTo: Slot };
 
 export type CoreInput =
@@ -90,7 +93,7 @@ export type CoreInput =
    * decided request by its bytes. Without a leader it is refused after four election timeouts, or `waitMs` if that is longer.
    */
   | { readonly kind: 'propose'; readonly request: RequestId; readonly value: Uint8Array; readonly waitMs?: number }
-  /** Asks this node, which must lead, for a slot of its own (reservations.ts). Answered by `slotReserved` or `refuse`. */
+  /** Asks this node, which must lead, to reserve a slot (reservations.ts). Answered by `slotReserved` or `refuse`. */
   | { readonly kind: 'reserve'; readonly request: RequestId }
   /** The value for a reserved slot. */
   | { readonly kind: 'fill'; readonly request: RequestId; readonly value: Uint8Array }
@@ -100,8 +103,8 @@ export type CoreInput =
   | { readonly kind: 'transfer'; readonly target: MemberSlot }
   /**
    * Answer to a `readLog` effect: decided entries from the runtime's log, ascending and consecutive; empty when it
-   * failed. `snapshotSlot` is that of the newest snapshot when the log cannot supply `fromSlot` (trimmed, damaged, or
-   * known from a snapshot alone), else 0.
+   * failed. `snapshotSlot` is the slot of the newest snapshot when the log cannot supply `fromSlot` (trimmed, damaged,
+   * or known from a snapshot alone), else 0.
    */
   | {
       readonly kind: 'logRead';
@@ -129,7 +132,7 @@ export type CoreInput =
     }
   /** A `fetchSnapshot` effect failed; the core retries, possibly with another peer. */
   | { readonly kind: 'snapshotFailed'; readonly slot: Slot }
-  /** Whether the member has watchers or serializable reads. It affects only how soon the member is told of decisions. */
+  /** Whether the member has watchers or serializable reads. It affects only how soon the member learns of decisions. */
   | { readonly kind: 'localReaders'; readonly member: MemberSlot; readonly hasLocalReaders: boolean }
   /** This node's own health measurements; sent once a second or when they change significantly. */
   | { readonly kind: 'health'; readonly health: NodeHealth };
@@ -137,7 +140,7 @@ export type CoreInput =
 export type CoreEffect =
   | { readonly kind: 'send'; readonly to: MemberSlot; readonly message: PeerMessage; readonly afterDurable: number }
   | { readonly kind: 'persist'; readonly sequence: number; readonly record: DurableRecord }
-  /** Decided, in slot order, each slot once per process run; execute and report with `applied`. */
+  /** A decided entry, in slot order and once per process run. Execute it, then report `applied`. */
   | { readonly kind: 'deliver'; readonly entry: PaxosEntry }
   /** All earlier slots are applied, and nothing more is proposed until `fill`, which must follow at once. */
   | { readonly kind: 'slotReserved'; readonly request: RequestId; readonly slot: Slot }
@@ -192,7 +195,7 @@ export type CoreEvent =
   /** A value came from `from` that does not match its digest; it was dropped and will be sent again. */
   | { readonly kind: 'digestMismatch'; readonly from: MemberSlot; readonly slot: Slot };
 
-/** A snapshot of the core for status and samples; all figures at the moment of the call. */
+/** The core's state at the time of the call, for status reports and samples. */
 export interface CoreStatus {
   readonly role: 'leader' | 'candidate' | 'follower';
   readonly believedLeader: MemberSlot;
@@ -206,7 +209,7 @@ export interface CoreStatus {
   readonly configuration: Configuration;
   /** Slots whose accepted value the disk lost and that are not decided here yet. */
   readonly faultySlots: number;
-  /** Why this node does not keep up with what is decided, in words; null when it does. */
+  /** A description of why this node lags behind the decided slots; null while it keeps up. */
   readonly behind: string | null;
   readonly undecidedSlots: number;
   readonly pendingRequests: number;

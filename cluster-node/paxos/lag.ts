@@ -30,7 +30,7 @@ export class LagTracker {
     this.#parts = parts;
   }
 
-  /** Once a heartbeat interval. */
+  /** Call this once per heartbeat interval. */
   onRound(): void {
     const { log } = this.#parts;
     const isStill = log.decidedUpTo === this.#decidedUpTo && log.decidedUpTo < this.#credibleUpTo;
@@ -42,7 +42,7 @@ export class LagTracker {
     return this.#parts.peers.credibleUpTo(this.#parts.election.leader);
   }
 
-  /** null while this node keeps up. */
+  /** The reason for the lag; null while this node keeps up. */
   text(): string | null {
     const { out, log, peers, membership, obstacle } = this.#parts;
     const { configId, self } = membership;

@@ -43,7 +43,7 @@ interface Parts {
 }
 
 interface Proposal {
-  /** It ends the configuration: nothing follows it under this ballot. */
+  /** A stop entry ends the configuration: no entry follows it under this ballot. */
   readonly isStop: boolean;
   readonly value: Uint8Array;
   readonly digest: number;
@@ -68,7 +68,7 @@ export class Leadership {
   #isStopped: boolean;
   #batchRecord = 0;
   #batchSentAtMs = Number.NEGATIVE_INFINITY;
-  /** Followers have not been told of the latest decision yet. */
+  /** Followers have not been notified of the latest decision yet. */
   #owesNotice = false;
   #gathered: Proposal[] = [];
   /**
@@ -157,14 +157,14 @@ export class Leadership {
     this.flush();
   }
 
-  /** How far this member has everything on disk under this ballot; 0 when nothing is known. */
+  /** The slot up to which this member's log is durable under this ballot; 0 if unknown. */
   durableUpTo(member: MemberSlot): Slot {
     const { acceptor, membership, rules } = this.#parts;
     if (member !== membership.self) return this.#followers.get(member)?.durableUpTo ?? 0;
     return rules.ownCount(acceptor.durableUpTo, acceptor.receivedUpTo);
   }
 
-  /** Proposes the next batch, unless the previous one is still on its way or more is about to come. Returns whether anything was sent. */
+  /** Proposes the next batch, unless a batch is in flight or more proposals are imminent. True if it sent anything. */
   flush(): boolean {
     if (this.isPaused || this.#parts.out.isGathering || this.#isBatchInFlight()) return false;
     const entries = this.takeover.unproposedSlots > 0 ? this.#takeFromTakeover() : this.#takeBatch();
@@ -191,8 +191,9 @@ export class Leadership {
   }
 
   /**
-   * Decides the slots that a quorum has durably accepted. Followers are told with the next batch, or else by `onTick`.
-   * Followers with waiting requests are told at once, and so are those with local readers if nothing is left to decide.
+   * Decides the slots that a quorum has durably accepted. Followers are notified with the next batch, or else by
+   * `onTick`. Followers with waiting requests are notified at once, and so are those with local readers if nothing is
+   * left to decide.
    */
   count(): void {
     const { log, learner, out, membership, peers } = this.#parts;
@@ -287,7 +288,7 @@ export class Leadership {
     return out.durableUpTo < this.#batchRecord || this.#isWorthWaiting();
   }
 
-  /** Near followers are still writing the previous batch, so the next one would only wait at their disks. */
+  /** Near followers are still writing the previous batch, so the next batch would only wait at their disks. */
   #isWorthWaiting(): boolean {
     const { out, peers, options } = this.#parts;
     if (this.#gathered.length === 0 || this.#gatheredBytes >= SMALL_BATCH_BYTES) return false;

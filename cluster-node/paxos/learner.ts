@@ -61,7 +61,7 @@ export class Learner {
    */
   #recordedUpTo: Slot = 0;
   #decidedAtLastRound: Slot;
-  /** A snapshot is being fetched: nothing below it will come in any other way. */
+  /** The snapshot that is being fetched. The slots that it covers will arrive from no other source. */
   #fetch: { readonly from: MemberSlot; readonly slot: Slot; readonly atMs: number } | null = null;
   /** The last peer that failed to supply what was requested; another one is preferred. */
   #failedFrom: MemberSlot = 0;
@@ -94,7 +94,7 @@ export class Learner {
     }
   }
 
-  /** The leader counted a quorum for everything up to `upTo`; all of it is here. */
+  /** Call this when the leader has counted a quorum for all slots up to `upTo`. Their entries are stored here. */
   decideUpTo(upTo: Slot): void {
     const { log } = this.#parts;
     while (log.decidedUpTo < upTo) {
@@ -245,7 +245,7 @@ export class Learner {
     return this.#fetch !== null && out.nowMs - this.#fetch.atMs < SNAPSHOT_PATIENCE_RETRIES * retryMs;
   }
 
-  /** The most advanced peer, if it knows more than this node; not the one that just failed if there is another. */
+  /** The most advanced peer that is ahead of this node. Avoids the peer that just failed, if possible. */
   #source(): PeerState | undefined {
     const { log, peers, out } = this.#parts;
     const best = peers.mostDecided(out.nowMs);

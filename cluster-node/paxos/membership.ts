@@ -69,7 +69,7 @@ export class CoreMembership {
     this.quorums = this.#derive();
   }
 
-  /** "node-2 (member 2)". */
+  /** Returns a label such as "node-2 (member 2)". */
   nameOf(member: MemberSlot): string {
     const found = this.configuration.members.find(({ memberSlot }) => memberSlot === member);
     return found === undefined ? `member ${member}` : `${found.name} (member ${member})`;

@@ -15,24 +15,25 @@ import type { PaxosRules } from './rules.ts';
 export interface PeerState {
   readonly member: MemberSlot;
   /**
-   * When the last message arrived from it; null before the first. The next two are the same for heartbeats and replies.
+   * When the peer's last message arrived; null before the first. The next two fields record the same for its heartbeats
+   * and replies.
    */
   heardAtMs: number | null;
   heartbeatAtMs: number | null;
   repliedAtMs: number | null;
-  /** The sequence of its next heartbeat, and when that should be here. */
+  /** The sequence of the peer's next heartbeat, and when that heartbeat is expected. */
   nextSequence: number;
   nextDueAtMs: number;
-  /** What arrives before this was under way when its connection broke, and does not show that it lives. */
+  /** Messages that arrive before this time were sent before the connection broke, so the peer may be dead. */
   staleUntilMs: number;
   roundTripMs: number | null;
   /** The shortest recent round trip: the link's own latency, without the time spent in queues. */
   latencyMs: number;
-  /** Highest sequence of our heartbeats as leader of `repliedUnder` that it answered while it had promised that ballot. */
+  /** The highest heartbeat sequence that the peer answered while it had promised our leader ballot `repliedUnder`. */
   repliedSequence: number;
   repliedUnder: Ballot;
   health: NodeHealth;
-  /** True unless it has reported that it has no watchers and no serializable reads. */
+  /** True unless the peer has reported that it has no watchers and no serializable reads. */
   hasLocalReaders: boolean;
   /** As the peer claims; not verified. */
   decidedUpTo: Slot;
@@ -51,7 +52,7 @@ const MAX_STRANGERS = 16;
 interface Parts {
   readonly membership: CoreMembership;
   readonly rules: PaxosRules;
-  /** A member not heard from for their timeout is not connected. */
+  /** Supplies the timeout after which a silent member counts as disconnected. */
   readonly delays: AdaptiveElectionTimeout;
   readonly heartbeatMs: number;
 }
@@ -61,7 +62,7 @@ export class Peers {
   all: readonly PeerState[] = [];
   /** Counts this node's heartbeat rounds. */
   sequence = 0;
-  /** The time between rounds (`pulse.ts`). Members become idle together, so it is also expected of theirs. */
+  /** The time between rounds (`pulse.ts`). Members become idle together, so peers are expected to use it too. */
   roundMs: number;
   #strangers: PeerState[] = [];
   #byMember = new Map<MemberSlot, PeerState>();
@@ -74,7 +75,7 @@ export class Peers {
     this.onConfiguration();
   }
 
-  /** Another configuration is in force: strangers become members and members strangers, and nothing known is lost. */
+  /** Reclassifies peers as members or strangers after a configuration change, and keeps their state. */
   onConfiguration(): void {
     const { membership } = this.#parts;
     const known = this.#byMember;
@@ -97,7 +98,7 @@ export class Peers {
     return this.#parts.membership.roleOf(peer.member) === null;
   }
 
-  /** Records a message from this node, and adds it as a stranger if it is unknown. */
+  /** Records a message from `member`, and adds it as a stranger if it is unknown. */
   meet(member: MemberSlot, nowMs: number): PeerState {
     let peer = this.#byMember.get(member);
     if (peer === undefined) {
@@ -131,7 +132,7 @@ export class Peers {
 
   onHeartbeat(peer: PeerState, message: Heartbeat, nowMs: number): void {
     const { delays, membership } = this.#parts;
-    // After a gap in the sequence the peer was cut off or has restarted, which is no delay.
+    // A gap in the sequence means that the peer was cut off or has restarted, which does not count as a delay.
     if (message.sequence === peer.nextSequence && membership.isVoter(peer.member))
       delays.note(nowMs - peer.nextDueAtMs, nowMs, Math.min(this.sequence, message.sequence));
     peer.nextSequence = message.sequence + 1;
@@ -162,7 +163,7 @@ export class Peers {
     peer.repliedSequence = Math.max(peer.repliedSequence, message.sequence);
   }
 
-  /** Discounts `ms` of every peer's silence. */
+  /** Subtracts `ms` from the time for which each peer has been silent. */
   excuse(ms: number, nowMs: number): void {
     for (const peer of this.#byMember.values()) {
       if (peer.heartbeatAtMs !== null) peer.heartbeatAtMs = Math.min(nowMs, peer.heartbeatAtMs + ms);
@@ -184,18 +185,18 @@ export class Peers {
     return quorums.phase1((member) => this.isPresent(member, nowMs)) && this.canDecide(nowMs);
   }
 
-  /** The same for phase 2 alone: what a leader needs. */
+  /** Like `isQuorumConnected`, but only for phase 2, which is all that a leader needs. */
   canDecide(nowMs: number): boolean {
     return this.#parts.membership.quorums.phase2UpTo((member) => Number(this.isPresent(member, nowMs))) === 1;
   }
 
-  /** This node itself, or a member it is connected with. */
+  /** Whether `member` is this node or is connected to it. */
   isPresent(member: MemberSlot, nowMs: number): boolean {
     const peer = this.#byMember.get(member);
     return member === this.#parts.membership.self || (peer !== undefined && this.isConnected(peer, nowMs));
   }
 
-  /** A voter heard now that says it is content with a leader other than this node. */
+  /** A recently heard voter that reports a working leader other than this node. */
   contentPeer(nowMs: number): PeerState | undefined {
     const { self } = this.#parts.membership;
     return this.all.find(

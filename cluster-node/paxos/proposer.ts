@@ -84,7 +84,7 @@ export class Proposer {
     if (this.#candidacy !== null) this.#candidacy.progressAtMs = Math.min(nowMs, this.#candidacy.progressAtMs + ms);
   }
 
-  /** Once a heartbeat interval. */
+  /** Call this once per heartbeat interval. */
   onRound(): void {
     this.#candidacy?.sendPrepares();
     this.leadership?.takeover.queueIdleBarrier();
@@ -92,7 +92,7 @@ export class Proposer {
     this.#considerHandOver();
   }
 
-  /** A deposed leader or candidate, or one of an ended configuration, does nothing more. */
+  /** Ends a leadership or candidacy that was deposed, or whose configuration has ended. */
   endDeposed(): void {
     const { promised } = this.#parts.acceptor;
     if (this.leadership !== null && promised > this.leadership.ballot) this.#stepDown('higherBallot');
@@ -100,7 +100,7 @@ export class Proposer {
     this.#endReconfigured();
   }
 
-  /** There is a leader or a promise of this ballot: a candidacy for a lower one is over. */
+  /** Ends a candidacy with a lower ballot, because `ballot` has a leader or has been promised. */
   endBelow(ballot: Ballot): void {
     if (this.#candidacy !== null && ballot > this.#candidacy.ballot) this.#candidacy = null;
   }
@@ -150,8 +150,8 @@ export class Proposer {
   }
 
   /**
-   * An acceptor that promised a higher ballot will never accept from this leader, so step down in favor of one that it
-   * can accept from. A candidate gives up for the same reason.
+   * An acceptor that promised a higher ballot will never accept from this leader, so step down in favor of a leader
+   * with a higher ballot. A candidate gives up for the same reason.
    */
   onForeignPromise(promised: Ballot): void {
     this.#parts.election.sawBallot(promised);
@@ -159,7 +159,7 @@ export class Proposer {
     if (this.#candidacy !== null && promised > this.#candidacy.ballot) this.#giveUp();
   }
 
-  /** The leader of the ballot that this node has promised hands over to it. */
+  /** Handles a leadership transfer to this node from the leader of the ballot that it has promised. */
   onTransferredTo(ballot: Ballot): void {
     const { acceptor, membership, options } = this.#parts;
     if (ballot !== acceptor.promised || this.leadership !== null || !membership.isVoter(options.self)) return;
@@ -251,7 +251,7 @@ export class Proposer {
     this.#candidacy.sendPrepares();
   }
 
-  /** Also while a stop entry waits: it may wait for this node's own disk, and the target takes it over in phase 1. */
+  /** Runs even with an undecided stop entry, which may be waiting for this disk. The target recovers it in phase 1. */
   #considerHandOver(): void {
     const { out, options } = this.#parts;
     const { leadership } = this;
@@ -303,8 +303,8 @@ export class Proposer {
     this.#stepDown('reconfigured');
     if (!membership.isVoter(options.self)) return;
     this.#campaign('reconfigured');
-    // The others stay content until the prepare reaches them. If they were told earlier, they would campaign
-    // themselves.
+    // The other members keep following this node until the prepare reaches them. If they were notified earlier, they
+    // would campaign themselves.
     election.hasNewView = false;
   }
 

@@ -1,5 +1,5 @@
 /**
- * The core's sense of time: when the next round of heartbeats is due, and how long this node itself has stood still.
+ * The core's timing: when the next round of heartbeats is due, and how long this node itself has been stalled.
  * Heartbeats are most of an idle node's work, so it leaves out every second round until anything happens. An idle
  * follower begins its round when the leader's heartbeat arrives, so it replies and sends its own in one wake-up.
  */
@@ -9,7 +9,7 @@ import type { CoreOptions } from './interface.ts';
 import type { Peers } from './peers.ts';
 import type { ReplicaLog } from './replica-log.ts';
 
-/** Timers may fire a little early, and the round must not wait for the next one. */
+/** Timers may fire a little early, and the round must not wait for the next timer. */
 const EARLY_SHARE = 0.1;
 /** An idle follower waits this share of a round longer, so that its rounds drift until they meet the leader's. */
 const FOLLOWER_WAIT_SHARE = 0.05;
@@ -27,7 +27,7 @@ interface Parts {
 export class HeartbeatClock {
   #round = { atMs: Number.NEGATIVE_INFINITY, acceptedUpTo: 0 };
   #quietRounds = 0;
-  /** A tick comes by then, unless this node stands still. */
+  /** The next tick arrives by this time, unless this node is stalled. */
   #tickDueAtMs = Number.POSITIVE_INFINITY;
   #stalledMs = 0;
   #isIdleFollower = false;
@@ -46,7 +46,7 @@ export class HeartbeatClock {
     return this.#isIdleFollower && this.#mayBeginRound(nowMs);
   }
 
-  /** Call this for every input. Returns how long this node has stood still since the last call. */
+  /** Call this for every input. Returns how long this node has been stalled since the last call. */
   takeStallMs(nowMs: number): number {
     const ms = Math.max(0, nowMs - this.#tickDueAtMs - this.#stalledMs);
     this.#stalledMs += ms;
@@ -73,7 +73,7 @@ export class HeartbeatClock {
     return isRound;
   }
 
-  /** A peer whose connection broke waits only for one or two heartbeats at the full rate. */
+  /** Restores the full heartbeat rate: a peer whose connection broke waits for only one or two such heartbeats. */
   wake(): void {
     this.#isIdleFollower = false;
     this.#quietRounds = 0;

@@ -10,9 +10,9 @@ export interface QuorumSystem {
   readonly members: readonly MemberSlot[];
   /** Whether the members for which `has` holds make a phase 1 quorum: enough promises to propose. */
   phase1(has: (member: MemberSlot) => boolean): boolean;
-  /** Whether they make a phase 2 quorum: enough acceptances to choose. */
+  /** Whether those members form a phase 2 quorum: enough acceptances to choose. */
   phase2(has: (member: MemberSlot) => boolean): boolean;
-  /** The highest value that a phase 2 quorum of members has reached: what is chosen, given what each has accepted. */
+  /** The highest slot that a phase 2 quorum has reached. Given each member's accepted slot, this is the chosen slot. */
   phase2UpTo(reached: (member: MemberSlot) => Slot): Slot;
 }
 

@@ -1,8 +1,8 @@
 /**
- * Linearizable reads by read-index. The leader notes how far it has decided, then proves that it still led at that moment: a
- * quorum must answer a heartbeat sent later while still promised to its ballot. No other leader can have had a quorum of
- * promises then, so nothing unknown to this one can have been answered to a client before. Reads that come while a
- * round is under way share the next one.
+ * Linearizable reads by read-index. The leader notes how far it has decided, then proves that it still led at that
+ * time: a quorum must answer a heartbeat sent later while still promised to its ballot. No other leader can have had a
+ * quorum of promises then, so no write that this leader lacks can have been acknowledged. Reads that come while a round
+ * is under way share the next round.
  */
 
 import { NumberMap } from '../shared/basics/number-map.ts';
@@ -34,7 +34,7 @@ interface LeaderParts {
   readonly answer: (replyTo: MemberSlot, reply: ReadIndexReply) => void;
 }
 
-/** The leader's side: reads that wait for the proof. */
+/** The leader's side: reads that wait for a quorum to confirm the leadership. */
 export class ReadConfirmation {
   #waiting: Unconfirmed[] = [];
   #parts: LeaderParts;
@@ -48,7 +48,7 @@ export class ReadConfirmation {
     this.#waiting.push({ request, replyTo, readSlot, round: rules.confirmingRound(peers.sequence) });
   }
 
-  /** Whether reads wait for a round that has not begun while no earlier one is in progress. */
+  /** Whether reads are waiting for a new heartbeat round, and no earlier round is in progress. */
   needsRound(): boolean {
     const oldest = this.#waiting[0];
     return oldest !== undefined && oldest.round > this.#parts.peers.sequence;
@@ -97,11 +97,11 @@ export interface ReadRoute {
 
 interface PendingRead {
   readonly request: RequestId;
-  /** When it arrived, or last had a working route to a leader. A leader with a backlog answers late, which is no reason to refuse. */
+  /** When the read arrived or last had a route to a leader. A busy leader's late answer is no reason to refuse. */
   routedAtMs: number;
   attempts: number;
   retryAtMs: number;
-  /** Its share of the send window to the leader, held until it is answered. */
+  /** The read's share of the send window to the leader, held until it is answered. */
   parcel: InFlightMessage | null;
 }
 

@@ -26,7 +26,7 @@ export interface LeaderView {
   /** The leader itself, or a member that it is connected with both ways. */
   isPresent(member: MemberSlot): boolean;
   readonly decidedUpTo: Slot;
-  /** How far this member has everything on disk under the leader's ballot; 0 when nothing is known. */
+  /** The slot up to which this member's log is durable under the leader's ballot; 0 if unknown. */
   durableUpTo(member: MemberSlot): Slot;
 }
 

@@ -13,7 +13,7 @@ import type { CoreOptions, RecoveredState } from './interface.ts';
 
 const DEFAULT_WINDOW_SLOTS = 4096;
 const WINDOW_BYTES = 16 * 1024 * 1024;
-/** What an entry costs in a page besides its value, so that pages of no-ops end too. */
+/** The bytes counted for each entry besides its value, so that a page of no-ops is limited too. */
 export const ENTRY_OVERHEAD_BYTES = 32;
 const NOTHING: RecoveredState = { promised: 0, decidedUpTo: 0, accepted: [], faulty: [] };
 
@@ -22,7 +22,7 @@ type LogOptions = Pick<CoreOptions, 'memorySlots' | 'generationKey' | 'barrier'>
 export class ReplicaLog {
   /** Everything up to and including this slot is known to be chosen, with its value. */
   decidedUpTo: Slot;
-  /** What the runtime has executed; applied ≤ decided. */
+  /** The last slot that the runtime has executed; applied ≤ decided. */
   appliedUpTo: Slot;
   /** The highest slot with an accepted value; at least `decidedUpTo`. */
   acceptedUpTo: Slot;
@@ -32,7 +32,7 @@ export class ReplicaLog {
   barrier: Ballot = 0;
   readonly #generationKey: number;
   #entries = new NumberMap<PaxosEntry>();
-  /** Undecided slots in which something was accepted that the disk lost, with a ballot that is not below the lost one's. */
+  /** Maps each undecided slot whose accepted entry the disk lost to an upper bound on the ballot of the lost entry. */
   #lost = new Map<Slot, Ballot>();
   /** Total size of the values in undecided slots. */
   undecidedBytes = 0;
@@ -86,7 +86,7 @@ export class ReplicaLog {
     this.#entries.set(slot, entry);
     this.#bytes += growth;
     this.undecidedBytes += growth;
-    // Accepted again, under a ballot that is not below any promised before; or chosen.
+    // The slot is repaired: the new entry is chosen, or its ballot is at least as high as every earlier promise.
     this.#lost.delete(slot);
     if (slot > this.acceptedUpTo) this.acceptedUpTo = slot;
   }

@@ -18,7 +18,7 @@ import { exceedsUndecidedLimit } from './undecided-limits.ts';
 const MAX_HOPS = 2;
 /** A value this many times smaller than the average pending one adds little to a full send window. */
 const SMALL_RATIO = 64;
-/** Under load, a value waits for the batches that are being written, and then for its own. */
+/** Under load, a value waits for the batches that are being written, and then for its own batch. */
 const SYNCS_PER_WRITE = 4;
 
 /** The current route of a value to a leader. */
@@ -33,16 +33,16 @@ interface Pending {
   readonly request: RequestId;
   readonly value: Uint8Array;
   readonly digest: number;
-  /** Since when it has had no route to a leader. */
+  /** Since when the request has had no route to a leader. */
   stuckSinceMs: number;
-  /** Until then it is not refused for lack of a leader. */
+  /** Until this time, the request is not refused for lack of a leader. */
   readonly waitsUntilMs: number;
-  /** How many times it may have reached a leader. */
+  /** How many times the request may have reached a leader. */
   attempts: number;
   retryAtMs: number;
-  /** Why the last attempt to send it failed; reported to the client if it can never be sent. */
+  /** Why the last attempt failed; reported to the client if the request can never be sent. */
   obstacle: 'busy' | 'noLeader';
-  /** Its share of the send window, held from when it is forwarded until it is decided. */
+  /** The request's share of the send window, held from when it is forwarded until it is decided. */
   parcel: InFlightMessage | null;
 }
 
@@ -102,7 +102,7 @@ export class ClientRequests {
     this.#dispatch(pending);
   }
 
-  /** The request is not sent again. One that was never sent is refused, because it cannot be chosen. */
+  /** Stops resending the request. A request that was never sent is refused, because it cannot be chosen. */
   abandon(request: RequestId): void {
     const { out, route } = this.#parts;
     const pending = this.#bySequence.get(request.sequence);
@@ -122,7 +122,7 @@ export class ClientRequests {
   /**
    * A snapshot skipped slots. A request that had left this node may have been applied in them, and there is no way to
    * tell. Proposing it again would give no result, because the state machine applies a request once. So the client is
-   * told that the outcome is unknown.
+   * informed that the outcome is unknown.
    */
   onSkipped(): void {
     for (const pending of this.#bySequence.values()) {
@@ -132,7 +132,7 @@ export class ClientRequests {
     }
   }
 
-  /** There is a new leader: whatever the old one held may be lost. */
+  /** Call this when the leader changes: requests that the old leader held may be lost. */
   onLeaderChange(): void {
     this.#forwards = new SendWindow(this.#parts.options);
     this.#waiting = [];
@@ -147,7 +147,7 @@ export class ClientRequests {
       pending.retryAtMs = Math.min(pending.retryAtMs, out.nowMs + options.heartbeatMs);
   }
 
-  /** Once a heartbeat interval. */
+  /** Call this once per heartbeat interval. */
   onRound(quorumSyncMs: number): void {
     this.#diskDelayMs = quorumSyncMs > this.#parts.options.heartbeatMs ? SYNCS_PER_WRITE * quorumSyncMs : 0;
     const { out, options, route } = this.#parts;
@@ -169,7 +169,7 @@ export class ClientRequests {
   onForward(from: MemberSlot, message: ForwardMessage): void {
     const { out, route } = this.#parts;
     const { request, value, hops } = message;
-    // A correct node never forwards one: `add` rejects it.
+    // A correct node never forwards a configuration value: `add` rejects it.
     if (isConfigurationValue(value)) return;
     const outcome = route.propose(value, crc32Of(value), request.origin);
     if (outcome === 'proposed') return;
@@ -180,8 +180,8 @@ export class ClientRequests {
   }
 
   /**
-   * A refusal says that one copy of the request was not proposed; another may still be on its way, so the client is told
-   * nothing and the request is tried again a little later.
+   * A refusal says that one copy of the request was not proposed; another copy may still be in flight, so the client
+   * gets no error and the request is tried again a little later.
    */
   onRefused(message: ForwardRefused): void {
     const { out, options } = this.#parts;
@@ -212,7 +212,7 @@ export class ClientRequests {
     pending.attempts += 1;
   }
 
-  /** Otherwise each large value ahead of it would cost it one pass through the leader's whole backlog. */
+  /** A value that waited for the window would be delayed by the leader's whole backlog once per large value ahead. */
   #skipsWindow(value: Uint8Array): boolean {
     const isSmall = (value.length + MESSAGE_OVERHEAD_BYTES) * SMALL_RATIO * this.count < this.#bytes;
     return isSmall || this.#parts.options.isUrgent?.(value) === true;

@@ -14,12 +14,13 @@ import type { PaxosEntry, HeartbeatReply, PeerMessage } from '../shared/contract
 import { type QuorumSystem, quorumsOf } from './quorum.ts';
 
 export interface PaxosRules {
-  /** Whose promises and acceptances count: a learner's do not. */
+  /** The members whose promises and acceptances count, which excludes learners. */
   voters(configuration: Configuration): readonly MemberSlot[];
   quorums(voters: readonly MemberSlot[], sizes: QuorumSizes): QuorumSystem;
   /**
    * Only the direct successor of the configuration in force takes effect, and only once. The log cannot hold a later
-   * one there, because its proposer had decided all stop entries before it. An earlier one lost to another proposal.
+   * configuration there, because its proposer had decided all stop entries before it. An earlier configuration lost to
+   * another proposal.
    */
   isSuccessor(configId: number, inForce: number): boolean;
   /** Whether a proposal is the last one in its configuration, which is true of a stop entry. */
@@ -72,7 +73,10 @@ export interface PaxosRules {
    * older entry remains.
    */
   countsAsAccepted(entry: PaxosEntry | undefined, isLost: boolean, ballot: Ballot): boolean;
-  /** Decided slots count as accepted, which is true only for the leader whose ballot is promised: others may propose otherwise. */
+  /**
+   * An acknowledgement counts decided slots as accepted. That is valid only for the leader of the promised ballot,
+   * because other leaders may have proposed different values.
+   */
   mayAcknowledge(ballots: { readonly leader: Ballot; readonly promised: Ballot; readonly counted: Ballot }): boolean;
   /** The leader counts its own acceptances like the others': only once they are durable. */
   ownCount(durableUpTo: Slot, receivedUpTo: Slot): Slot;
@@ -88,17 +92,17 @@ export interface PaxosRules {
   mustKeepLearned(known: PaxosEntry | undefined, learned: PaxosEntry): boolean;
   /** "Decided up to d under ballot b" says something about a slot only if the value here was accepted under b. */
   noticeProves(noticeBallot: Ballot, entry: PaxosEntry): boolean;
-  /** A snapshot never takes back what is decided here. */
+  /** Installing a snapshot must never lower this node's decided slot. */
   mayInstall(snapshotSlot: Slot, decidedUpTo: Slot): boolean;
 
   /**
-   * A leader that took over a stop entry cannot answer a read before that is decided: what the next configuration decided may be
-   * hidden from it, and the members that confirm its round need not know of that either.
+   * A leader that recovered a stop entry cannot answer reads until that entry is decided. The next configuration may
+   * have decided more slots, unknown both to this leader and to the members that confirm its heartbeat round.
    */
   mayAnswerReads(tookOverStop: boolean): boolean;
-  /** What a linearizable read must see: all that this leader decided, and all that earlier ones may have. */
+  /** The slot that a linearizable read must see: it covers all that this or an earlier leader may have decided. */
   readSlot(decidedUpTo: Slot, recoveredUpTo: Slot): Slot;
-  /** The heartbeat round whose answers prove that this node still led when a read came: one that began later. */
+  /** The heartbeat round that proves that this node still led when a read arrived. It must begin after the read. */
   confirmingRound(sequence: number): number;
   /**
    * A reply proves that its sender had promised nothing above `promised` if it answers the leader of that very ballot.

@@ -18,11 +18,10 @@ export interface WindowLimits {
   readonly heartbeatMs: number;
 }
 
-/** Something sent and not yet answered. */
 export interface InFlightMessage {
   readonly bytes: number;
   readonly atMs: number;
-  /** The window was at least half full once this was sent. A lighter load says nothing about the right window size. */
+  /** This message left the window at least half full. A lighter load says nothing about the right window size. */
   readonly isTelling: boolean;
 }
 
@@ -37,7 +36,7 @@ export class SendWindow {
     this.#bytes = Math.max(LEAST_BYTES, LEAST * limits.maxBatchBytes);
   }
 
-  /** How many bytes may be sent now; 0 while half of it or more is in flight, so that pages do not get ever smaller. */
+  /** The bytes that may be sent now; 0 while the window is at least half full, so that pages do not keep shrinking. */
   get roomBytes(): number {
     const room = this.#bytes - this.#inFlightBytes;
     return room * 2 > this.#bytes ? room : 0;
@@ -51,7 +50,7 @@ export class SendWindow {
   /** `excusedMs`: a further delay that a smaller window would not avoid. */
   onAnswered({ bytes, atMs, isTelling }: InFlightMessage, nowMs: number, excusedMs = 0): void {
     this.#inFlightBytes -= bytes;
-    // Resize only once for all parcels that were in flight together.
+    // Resize only once for all messages that were in flight together.
     if (!isTelling || atMs < this.#resizedAtMs) return;
     this.#resize(nowMs - atMs - excusedMs <= IN_TIME_HEARTBEATS * this.#limits.heartbeatMs ? 2 : 1 / 2, nowMs);
   }

@@ -27,8 +27,8 @@ export class LeaderTakeover {
   /** Phase 1 found accepted values up to here; earlier leaders may have answered clients for any of them. */
   readonly recoveredUpTo: Slot;
   /**
-   * What phase 1 found ends with a stop entry. The next configuration may have decided more after it, under a lower
-   * ballot, which this leader does not take over: so it cannot tell what a read must see.
+   * The recovered entries end with a stop entry. The next configuration may have decided later slots under a lower
+   * ballot. This leader does not recover those slots, so it cannot know what a read must see.
    */
   readonly endsWithStop: boolean;
   readonly #ballot: Ballot;
