@@ -52,7 +52,7 @@ export function checkOperation(operation: KvOperation): EtcdError | null {
   }
 }
 
-/** `maxOps`: the limit for each list, less what the lists around it have. */
+/** `maxOps`: the limit on each list of operations, reduced by the lengths of the enclosing lists. */
 export function checkTxn(request: TxnRequest, maxOps: number): EtcdError | null {
   const error = checkLists(request, maxOps);
   if (error || isConditionalPut(request)) return error;

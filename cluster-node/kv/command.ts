@@ -40,8 +40,8 @@ import type { StoredStamp } from './stamps.ts';
 /** A change of keys or leases, requested by a client or, for expired leases, by a node's clock. */
 export type KvOperation = Change & {
   /**
-   * It exceeds the limits of earlier releases (check.ts). Their nodes would refuse it while others execute it. The mark
-   * makes its kind unknown to them, so they stop instead.
+   * The operation exceeds the limits of earlier releases (check.ts). Their nodes would refuse it while others execute
+   * it. The mark makes its kind unknown to them, so they stop instead.
    */
   readonly isLarge?: true;
 };
@@ -54,16 +54,16 @@ type Change =
   /** `grantor` is logged only if the command has no stamp, which would name the same author. */
   | { readonly kind: 'leaseGrant'; readonly request: LeaseGrantRequest; readonly grantor?: AuthorText }
   | { readonly kind: 'leaseRevoke'; readonly request: LeaseRevokeRequest }
-  /** Ids of leases whose full time starts again now. */
+  /** IDs of the leases whose time to live restarts now. */
   | { readonly kind: 'leaseRenew'; readonly request: readonly bigint[] }
   | { readonly kind: 'leaseEnd'; readonly request: readonly LeaseExpiry[] }
   | { readonly kind: 'admin'; readonly request: AdminChange }
-  /** Brings only its stamp. If the last stamp still has the time `wrongUnixMs`, all later times are lowered to this one's. */
+  /** Carries only a stamp. If the last stamp's time is still `wrongUnixMs`, later times are lowered to the new time. */
   | { readonly kind: 'clock'; readonly request: { readonly wrongUnixMs: number } };
 
 export interface CommandEnvelope {
   readonly request: RequestId;
-  /** Every sequence of this (origin, boot) below it is finished at the origin: integer in [0, 2^48), not above `sequence`. */
+  /** The origin has finished all lower sequences of this boot. An integer in [0, 2^48), at most `sequence`. */
   readonly acknowledgedBelow: number;
   /**
    * The user whose permissions apply; empty: nobody has logged in. Absent until the log has had an `admin` operation.
@@ -169,7 +169,7 @@ function writeStamp(bytes: Uint8Array, { atUnixMs, author }: StoredStamp): void 
   for (let at = 0; at < author.length; at++) bytes[AUTHOR_AT + at] = author.charCodeAt(at);
 }
 
-/** Commands in a row mostly have one author, whose text is then made only once. */
+/** Consecutive commands usually have the same author, so the last author's string is reused. */
 let lastAuthor: AuthorText = '';
 
 function readStamp(bytes: Uint8Array): StoredStamp {

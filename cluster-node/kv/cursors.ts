@@ -5,16 +5,16 @@
 import { RangeIndex, type TextRange } from './range-index.ts';
 
 export interface WatchCursor<Member extends TextRange> {
-  /** The first revision that has not been read for its members. */
+  /** The first revision that has not been read for the cursor's members. */
   next: number;
   readonly members: Set<Member>;
   readonly ranges: RangeIndex<Member>;
 }
 
 export class WatchCursors<Member extends TextRange> {
-  /** Sorted by revision. Invariant: none is empty, and no two have the same revision. */
+  /** Sorted by revision. Invariant: no cursor is empty, and no two have the same revision. */
   readonly #ascending: WatchCursor<Member>[] = [];
-  /** The one that has waited longest comes first. */
+  /** The cursor that has waited longest comes first. */
   readonly #queue = new Set<WatchCursor<Member>>();
   readonly #ofMember = new Map<Member, WatchCursor<Member>>();
   #isOldestDue = false;
@@ -43,8 +43,8 @@ export class WatchCursors<Member extends TextRange> {
   }
 
   /**
-   * The cursor to advance now. Every second time it is the one furthest behind, which gathers the others on its way.
-   * Otherwise they take turns, so that a short resume does not wait for a long one.
+   * The cursor to advance now. Every second call picks the cursor furthest behind, which merges with those that it
+   * reaches. The other calls go round-robin, so that a short catch-up does not wait for a long catch-up.
    */
   pick(): WatchCursor<Member> | undefined {
     this.#isOldestDue = !this.#isOldestDue;
@@ -53,12 +53,12 @@ export class WatchCursors<Member extends TextRange> {
     return cursor;
   }
 
-  /** The revision at which it meets the cursor ahead of it. It must not advance further at once. */
+  /** The revision at which `cursor` reaches the next cursor. One step must not advance beyond it. */
   limitOf(cursor: WatchCursor<Member>): number {
     return this.#ascending[this.#placeOf(cursor.next) + 1]?.next ?? Infinity;
   }
 
-  /** No effect if all its members have left. */
+  /** No effect if all the cursor's members have left. */
   advance(cursor: WatchCursor<Member>, next: number): void {
     if (cursor.members.size === 0) return;
     const at = this.#placeOf(cursor.next);
@@ -77,7 +77,7 @@ export class WatchCursors<Member extends TextRange> {
     this.#ofMember.set(member, cursor);
   }
 
-  /** The place of the first cursor that is not before `revision`. */
+  /** The index of the first cursor that is not before `revision`. */
   #placeOf(revision: number): number {
     let low = 0;
     for (let high = this.#ascending.length; low < high; ) {

@@ -63,7 +63,7 @@ export const etcdErrors = {
   timeout: failure(grpcCode.unavailable, 'request timed out'),
   timeoutLeaderLost: failure(grpcCode.unavailable, 'request timed out, possibly due to previous leader failure'),
   timeoutConnectionLost: failure(grpcCode.unavailable, 'request timed out, possibly due to connection lost'),
-  /** Not etcd's. Its clients treat "too many requests" as fatal; after this error they continue with another node. */
+  /** Specific to Synod. etcd's clients treat "too many requests" as fatal, but retry this error on another node. */
   noRoom: failure(grpcCode.unavailable, 'this client has no buffer space left for requests and responses'),
   stopped: failure(grpcCode.unavailable, 'server stopped'),
 } as const;

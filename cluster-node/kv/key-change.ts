@@ -28,7 +28,7 @@ interface FoundChanges<Member> {
   readonly upTo: number;
 }
 
-/** Size at which a piece of changes ends, always with a whole revision. */
+/** The size at which a chunk of changes ends. A chunk always ends with a whole revision. */
 const CHUNK_BYTES = 64 * 1024;
 /** The overhead of a change besides its key and value. */
 const CHANGE_BYTES = 64;
@@ -36,7 +36,7 @@ const CHUNKS_PER_STEP = 8;
 
 /**
  * Reads these revisions once for all ranges. Only changes that somebody watches take memory. With `isOneStep`, it stops
- * when it has about one piece for each range, so that little is found and then not delivered.
+ * when it has about one chunk for each range, so that few changes are read without being delivered.
  */
 export function changesByRevision<Member extends TextRange>(
   { versions, byRevision }: KeyHistory,
@@ -99,7 +99,7 @@ export function previousVersion(versions: VersionStore, { revision, ref }: KeyCh
   return before === NO_VERSION || versions.isDeletion(before) ? NO_VERSION : before;
 }
 
-/** A piece never ends inside a revision. */
+/** A chunk never ends inside a revision. */
 export function endOfEventBatch(changes: readonly KeyChange[], from: number, versions: VersionStore): number {
   let bytes = 0;
   for (let at = from; at < changes.length; at++) {
@@ -110,7 +110,7 @@ export function endOfEventBatch(changes: readonly KeyChange[], from: number, ver
   return changes.length;
 }
 
-/** The replaced value counts if it is larger: with `prev_kv`, a piece of small deletions could be gigabytes. */
+/** The replaced value counts if it is larger: with `prev_kv`, a chunk of small deletions could be gigabytes. */
 function bytesOf(versions: VersionStore, { key, ref }: KeyChange): number {
   const previous = versions.previous(ref);
   const previousBytes = previous === NO_VERSION ? 0 : versions.valueBytes(previous);

@@ -10,7 +10,7 @@ import { mixHash } from './running-checksum.ts';
 
 /** When a lease was renewed by this node's clock. This is local to the node and not part of the replicated state. */
 export interface LocalRenewalTime {
-  /** The slot of the renewal that it counts from. */
+  /** The slot of the renewal that the timer counts from. */
   readonly renewedAt: Slot;
   readonly sinceMs: number;
 }
@@ -18,18 +18,18 @@ export interface LocalRenewalTime {
 export interface Lease {
   /** A signed 64-bit number, never 0. */
   readonly id: bigint;
-  /** The minimum number of seconds that it lasts after each renewal. */
+  /** The minimum number of seconds that the lease lasts after each renewal. */
   readonly ttl: number;
-  /** The slot that granted it or renewed it last. */
+  /** The slot in which the lease was granted or last renewed. */
   readonly renewedAt: Slot;
 }
 
 /** The leases that one client has granted. */
 export interface LeaseGrantor {
-  /** null: this node does not know who granted them. */
+  /** null: this node does not know who granted the leases. */
   readonly author: AuthorText | null;
   count: number;
-  /** Their share of `Leases.heldBytes`. */
+  /** These leases' share of `Leases.heldBytes`. */
   bytes: number;
 }
 
@@ -53,7 +53,7 @@ const LEASE_BYTES = 500;
 const KEY_OVERHEAD_BYTES = 60;
 
 export class Leases {
-  /** It covers the leases that exist. Read-only outside this class. */
+  /** A checksum of the existing leases. Read-only outside this class. */
   checksum = 0;
   readonly #leases = new Map<bigint, HeldLease>();
   readonly #grantors = new Map<AuthorText | null, LeaseGrantor>();
@@ -76,12 +76,12 @@ export class Leases {
     return this.#leases.get(id);
   }
 
-  /** In the order in which they were granted. */
+  /** All leases, in the order in which they were granted. */
   all(): MapIterator<HeldLease> {
     return this.#leases.values();
   }
 
-  /** Copies them, in the order of `all`. */
+  /** Copies the leases, in the order of `all`. */
   states(): Lease[] {
     return Array.from(this.#leases.values(), ({ id, ttl, renewedAt }) => ({ id, ttl, renewedAt }));
   }
@@ -106,7 +106,7 @@ export class Leases {
 
   /**
    * Sets the grantor of a lease that came from a snapshot. Clients may reuse an id, so the record counts only if the
-   * lease that it describes existed when this one was last renewed.
+   * lease that it describes existed when the current lease was last renewed.
    */
   attribute(id: bigint, record: { author: AuthorText; grantedAt: Slot; existedAt: Slot }): void {
     const lease = this.#leases.get(id);
@@ -117,7 +117,7 @@ export class Leases {
     lease.grantedAt = record.grantedAt;
   }
 
-  /** Returns its time to live in seconds; null: there is no such lease. */
+  /** Returns the lease's time to live in seconds; null: there is no such lease. */
   renew(id: bigint, slot: Slot): number | null {
     const lease = this.#leases.get(id);
     if (lease === undefined) return null;
@@ -125,7 +125,7 @@ export class Leases {
     return lease.ttl;
   }
 
-  /** Returns the keys that were attached to it. */
+  /** Returns the keys that were attached to the lease. */
   remove(id: bigint): Iterable<KeyText> {
     const lease = this.#leases.get(id);
     if (lease === undefined) return [];
@@ -136,7 +136,7 @@ export class Leases {
     return lease.keys;
   }
 
-  /** Ascending. */
+  /** The lease's keys, in ascending order. */
   keysOf(id: bigint): KeyText[] {
     return [...(this.#leases.get(id)?.keys ?? [])].sort();
   }

@@ -41,15 +41,15 @@ export interface AppliedEntry {
   readonly result: OperationResult;
 }
 
-/** What a step of an entry has led to. null: the entry is done and has no result. */
+/** The outcome of one step of executing an entry. null: the entry is done and has no result. */
 export type ApplyProgress = AppliedEntry | null | 'unfinished';
 
-/** An entry between two of its steps. */
+/** A partly executed log entry. */
 interface Running {
   readonly steps: WorkSteps<OperationResult>;
   readonly request: RequestId;
   readonly valueBytes: number;
-  /** As they were before the entry. */
+  /** The values from before the entry began. */
   readonly hash: number;
   readonly keyCount: number;
   readonly waiting: (() => void)[];
@@ -64,11 +64,11 @@ export class KeyValueMachine {
   readonly #schedule: SnapshotSchedule;
   #appliedUpTo: Slot = 0;
   #running: Running | null = null;
-  /** That of the entry which is being executed. */
+  /** The stamp of the entry that is being executed. */
   #stamp: StoredStamp | undefined;
-  /** Since it was made or restored. Read-only outside this class. */
+  /** Whether a large operation was executed since the machine was created or restored. Read-only outside. */
   hasExecutedLarge = false;
-  /** Length of the values applied since it was made or restored. Read-only outside this class. */
+  /** Total size of the values applied since the machine was created or restored. Read-only outside this class. */
   appliedBytes = 0;
 
   /** `rule` must be the same on all nodes. */
@@ -96,7 +96,7 @@ export class KeyValueMachine {
   }
   /**
    * Whether the history is compacted up to the latest change. Keys deleted by that change stay in memory until there is
-   * a later one.
+   * a later change.
    */
   get isCompactedWhole(): boolean {
     return this.#store.compactedUpTo === this.#store.revision;
@@ -158,8 +158,8 @@ export class KeyValueMachine {
 
   /**
    * Like `apply`, but takes only the first step. While the entry is unfinished, call `goOn` and do not change `value`.
-   * Reads of keys see only whole revisions meanwhile; an expiry makes one for each lease. Readers of leases must wait
-   * for `settled`.
+   * Reads of keys see only whole revisions meanwhile; an expiry creates one revision for each lease. Readers of leases
+   * must wait for `settled`.
    */
   begin(slot: Slot, value: Uint8Array): ApplyProgress {
     this.#requireSettled();
@@ -198,7 +198,7 @@ export class KeyValueMachine {
     return this.#running === null;
   }
 
-  /** Resolves at a moment when no entry is unfinished. */
+  /** Resolves when no entry is partly executed. */
   async settled(): Promise<void> {
     while (this.#running !== null) await new Promise<void>((resolve) => this.#running?.waiting.push(resolve));
   }
@@ -209,7 +209,7 @@ export class KeyValueMachine {
     return error ? { kind: 'error', error } : runToCompletion(executeRange(this.#store, request));
   }
 
-  /** For reads of any size. Holds memory until it is closed. */
+  /** Opens a consistent read of any size, which holds memory until it is closed. */
   openReading(onKept: (refs: number) => void): ReadTransaction {
     return new ReadTransaction(this.#store, (this.#pages ??= new PageCounts(this.#store)), onKept);
   }
@@ -227,7 +227,7 @@ export class KeyValueMachine {
     return (this.#running?.hash ?? this.#store.hash).toString(16).padStart(8, '0');
   }
 
-  /** See running-checksum.ts. Only while no entry is unfinished. */
+  /** See running-checksum.ts. Not valid while an entry is partly executed. */
   get checksum(): number {
     const { hash, leases, compactedUpTo } = this.#store;
     const rest = mixHash(
@@ -254,7 +254,7 @@ export class KeyValueMachine {
     return this.#schedule.isExtraDue(this.#appliedUpTo, this.#store.storedBytes);
   }
 
-  /** Whether earlier releases take that snapshot too. */
+  /** Whether nodes of earlier releases also take a snapshot at this slot. */
   get isSnapshotScheduled(): boolean {
     return this.#schedule.state.lastDueSlot === this.#appliedUpTo;
   }

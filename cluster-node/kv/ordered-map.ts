@@ -37,7 +37,7 @@ const NO_HISTORY = { isDeletion: () => false, revision: () => 0 };
 
 interface Counting<Value> {
   readonly revision: number;
-  /** Asked for the keys of blocks that have changed since, or that have deleted keys and lie partly outside the range. */
+  /** Called per key if a block changed after the revision, or has deleted keys and is partly outside the range. */
   readonly existed: (newest: Value) => boolean;
   /** No further block is begun after this many visits of keys or whole blocks. */
   readonly atMost: number;
@@ -53,11 +53,11 @@ export interface MapEntry<Value> {
 }
 
 export class OrderedMap<Value> {
-  /** Ascending, none empty except when it is the only one. */
+  /** Sorted by key. No block is empty, unless it is the only block. */
   readonly #blocks: Block<Value>[] = [{ keys: [], values: [], existing: 0, steadySince: 0 }];
   /** For each block, a lower bound of its keys that is above every key of the earlier blocks. */
   readonly #lowest: KeyText[] = [''];
-  /** Positions by `hintOf` their key; null until there is a second block. */
+  /** Cached key positions, indexed by `hintOf(key)`; null until there is a second block. */
   #hints: Uint32Array | null = null;
   #size = 0;
   #keyBytes = 0;
@@ -261,7 +261,7 @@ function hintOf(key: KeyText): number {
   return hash >>> (32 - HINT_BITS);
 }
 
-/** The place of the first key that is not below `key`. */
+/** The index of the first key that is not below `key`. */
 export function lowerBound(keys: readonly KeyText[], key: KeyText): number {
   let low = 0;
   let high = keys.length;

@@ -46,11 +46,11 @@ function branchOf(ops: readonly RequestOp[], keys: KeyText[]): Branch {
   return branch;
 }
 
-/** Counts for each key that is put how many changes have met it so far, in a Fenwick tree. */
+/** A Fenwick tree that counts, for each key that is put, how many changes have touched the key so far. */
 class Marks {
   readonly #keys: readonly KeyText[];
   readonly #tree: Int32Array;
-  /** The marks so far, as ranges of places in `#keys`. */
+  /** The marks so far, as ranges of indexes in `#keys`. */
   readonly #marks: (readonly [from: number, end: number])[] = [];
 
   constructor(sortedKeys: readonly KeyText[]) {

@@ -1,6 +1,7 @@
 /**
- * Each page of a list tells how many keys are left, which is slow to count where keys came or went after its revision.
- * All pages ask for the same revision and the same end, so a page's count follows from that of an earlier one.
+ * Each page of a list reports how many keys are left, which is slow to count where keys were created or deleted after
+ * its revision. All pages ask for the same revision and the same end, so a page's count follows from an earlier page's
+ * count.
  */
 import type { RangeRequest } from '../shared/contract/etcd/rpc.ts';
 import { keyText } from './ordered-map.ts';
@@ -13,7 +14,7 @@ const MAX_KEY_BYTES = 1024;
 
 export class PageCounts {
   readonly #store: MvccStore;
-  /** The last page of each list that has more, by its revision and end. */
+  /** The latest page of each unfinished list, keyed by the list's revision and range end. */
   readonly #pages = new Map<string, { readonly key: Uint8Array; readonly count: number }>();
 
   constructor(store: MvccStore) {

@@ -26,7 +26,7 @@ export class PairEncoder {
     this.#keysOnly = keysOnly;
   }
 
-  /** With its tag and length. */
+  /** The encoded size of a pair, including its tag and length. */
   bytesOf(ref: VersionRef): number {
     return fieldBytes(this.contentBytes(ref));
   }
@@ -173,7 +173,7 @@ export class FieldWriter {
     this.#at += bytes.length;
   }
 
-  /** Throws unless the buffer is exactly full, because the rest of it would show foreign memory. */
+  /** Throws unless the buffer is exactly full, because the unwritten part would leak unrelated memory. */
   finish(): Buffer {
     if (this.#at !== this.#out.length) throw new Error(`${this.#at} bytes were written instead of ${this.#out.length}`);
     return this.#out;

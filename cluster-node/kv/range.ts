@@ -84,9 +84,9 @@ export function pairsBytes(pairs: readonly KeyValue[]): number {
 export interface RangeSelection {
   /** The versions to return, in order. */
   readonly refs: readonly VersionRef[];
-  /** The limit has cut some off. */
+  /** Whether the limit has excluded some keys. */
   readonly more: boolean;
-  /** All keys of the range, before filters and limit. */
+  /** The number of keys in the range, before the filters and the limit. */
   readonly count: number;
 }
 
@@ -112,12 +112,12 @@ export function* selectRange(
   const revision = request.revision > 0n ? Number(request.revision) : now;
   const limit = request.limit > 0n ? Number(request.limit) : Infinity;
   const isInKeyOrder = request.sortTarget === Target.KEY && request.sortOrder !== Order.DESCEND;
-  // One more than the limit shows whether there are more.
+  // Selecting one key beyond the limit shows whether the range has more keys.
   const wanted = request.countOnly ? 0 : isInKeyOrder ? limit + 1 : Infinity;
   const refs: VersionRef[] = [];
   const atMost = Math.min(SELECTED, Math.max(wanted, SELECTED / 2));
   let count = 0;
-  // A count of a range skips the first loop, because the second one rarely needs to visit keys.
+  // A count of a range skips the first loop, because the second loop rarely needs to visit keys.
   let from = request.countOnly && request.rangeEnd.length > 0 ? keyText(request.key) : null;
   for (; from === null || refs.length < wanted; yield) {
     const found: VersionRef[] = [];

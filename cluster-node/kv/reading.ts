@@ -1,6 +1,6 @@
 /**
- * A read of the store as it was at one moment, in steps between which the store may change. Its result names versions
- * instead of holding them, so an answer of any size can be written piece by piece until the reading is closed.
+ * A read of the store as it was at one revision, in steps between which the store may change. Its result names versions
+ * instead of holding them, so an answer of any size can be written in chunks until the reading is closed.
  */
 import type { RangeRequest, TxnRequest } from '../shared/contract/etcd/rpc.ts';
 import { checkRange } from './check.ts';
@@ -33,7 +33,7 @@ export class ReadTransaction {
   readonly #view: StoreView;
   readonly #onKept: (refs: number) => void;
 
-  /** `onKept` hears how many more versions the result names. It may throw to end the read. */
+  /** `onKept` receives the number of versions added to the result. It may throw to end the read. */
   constructor(store: MvccStore, pages: PageCounts, onKept: (refs: number) => void) {
     this.#store = store;
     this.#pages = pages;
@@ -49,7 +49,7 @@ export class ReadTransaction {
     return this.#view.versions;
   }
 
-  /** The store was compacted since, and cannot free those versions until this is closed. */
+  /** Whether the store was compacted since this read began, and cannot free those versions until it is closed. */
   get holdsBackCompaction(): boolean {
     return this.#store.compactedUpTo > this.#view.compactedUpTo;
   }

@@ -9,7 +9,7 @@ import { asVersionRef, type VersionRef, type VersionStore } from './versions.ts'
 
 const PAGE_REVISIONS = 1024;
 const GROWTH = 1.25;
-/** A search that goes further than this into a revision is remembered. */
+/** A search that passes more than this many changes of one revision saves its position. */
 const LONG_SEARCH = 256;
 
 interface Page {
@@ -84,7 +84,7 @@ export class RevisionIndex {
     }
   }
 
-  /** Call this before a version is freed. `copy` takes its place; null: nothing does. */
+  /** Call this before a version is freed. `copy` replaces the version in the index; null: no replacement. */
   replace(ref: VersionRef, copy: VersionRef | null): void {
     const revision = this.#versions.revision(ref);
     if (revision < this.keptFrom) return;
@@ -117,7 +117,7 @@ export class RevisionIndex {
     }
   }
 
-  /** The place of the page's first change that is not before `revision`. */
+  /** The index of the page's first change that is not before `revision`. */
   #placeOf(page: Page, revision: number): number {
     if (page.sortedUpTo === Infinity) this.#sort(page);
     if (revision > page.sortedUpTo) return page.length;

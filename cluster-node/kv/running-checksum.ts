@@ -3,7 +3,7 @@
  * a node has it also after it began with a snapshot, of whichever release. Nodes compare it, so it must never change.
  */
 
-/** The bits below the hash of the keys' changes. */
+/** The range of the checksum's low bits. The high bits hold the hash of the key changes. */
 const REST = 2 ** 21;
 
 /** `rest` mixes everything besides the keys. */
@@ -11,12 +11,12 @@ export function runningChecksum(changesHash: number, rest: number): number {
   return changesHash * REST + (rest >>> 11);
 }
 
-/** The part that earlier releases compare too. */
+/** The part of the checksum that earlier releases compare too. */
 export function changesHashIn(checksum: number): number {
   return Math.floor(checksum / REST);
 }
 
-/** A hash of 32 bits after one more whole number of up to 53 bits. */
+/** Mixes an integer of up to 53 bits into a 32-bit hash. */
 export function mixHash(hash: number, number: number): number {
   const low = Math.imul(hash ^ number, 0x9e3779b1);
   const both = Math.imul(low ^ (low >>> 15) ^ (number / 2 ** 32), 0x85ebca6b);

@@ -1,4 +1,4 @@
-/** Visits the keys of ranges in steps. The ranges of one transaction share a step, so many short ones end it too. */
+/** Visits the keys of ranges in steps. The ranges of one transaction share a step, so short ranges add up too. */
 import type { KeyText } from './ordered-map.ts';
 import { KEYS_PER_WORK_STEP, type WorkSteps } from './steps.ts';
 import type { KeyRange, MvccStore } from './store.ts';
@@ -11,7 +11,7 @@ const VISITS_TO_FIND = 8;
 
 export class KeyScanner {
   readonly store: MvccStore;
-  /** In this step. */
+  /** The number of visits in the current step. */
   #visits = 0;
 
   constructor(store: MvccStore) {

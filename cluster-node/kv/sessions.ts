@@ -14,11 +14,11 @@ import { mixHash } from './running-checksum.ts';
 
 interface Session {
   readonly boot: number;
-  /** All sequences below it are finished. */
+  /** All lower sequences are finished. */
   floor: number;
   /** Applied sequences from `floor` on. */
   readonly applied: NumberMap<true>;
-  /** The highest of `floor` and `applied`, and what it is multiplied by in the checksum. */
+  /** The highest sequence among `floor` and `applied`, and its multiplier in the checksum. */
   reach: number;
   readonly weight: number;
 }
@@ -29,7 +29,7 @@ interface Origin {
   readonly sessions: Map<number, Session>;
 }
 
-/** A session at one moment. */
+/** A copy of a session's state. */
 export interface SessionState {
   readonly origin: number;
   readonly boot: number;
@@ -42,7 +42,7 @@ export interface SessionState {
 export const MAX_BOOTS_PER_ORIGIN = 64;
 
 export class ClientSessions {
-  /** It covers how far each session has come, so that every new request changes it. Read-only outside this class. */
+  /** A checksum of each session's progress, which every new request changes. Read-only outside this class. */
   checksum = 0;
   readonly #byOrigin = new Map<number, Origin>();
 
@@ -75,7 +75,7 @@ export class ClientSessions {
     );
   }
 
-  /** In the order of `states`. */
+  /** Call this for each session, in the order of `states`. */
   restore({ origin, boot, floor, applied }: SessionState): void {
     const session = this.#use({ origin, boot });
     session.floor = floor;

@@ -10,27 +10,27 @@ import { MMAP_THRESHOLD_BYTES } from '../storage/sizes.ts';
 const ALIGNMENT = 8;
 const SLAB_BYTES = 256 * 1024;
 const PLACES_PER_SLAB = MMAP_THRESHOLD_BYTES / ALIGNMENT;
-/** Up to this, new slabs are small. They are few, so that references stay small integers. */
+/** New slabs are small until the store reaches these limits. Having few slabs keeps references small integers. */
 const SMALL_STORE = { slabs: 64, bytes: 16 * 1024 * 1024 };
 /** In a small store, larger records get a slab of their own, so that little of a slab is wasted. */
 const MAX_SHARED_BYTES = SLAB_BYTES / 8;
 /** Gaps are closed when they exceed this share of all slabs. One pass copies at most this share, or one slab. */
 const GAP_RATIO = 1 / 8;
 
-/** While a state is being built, the runtime offers large slabs whose pages are there already. */
+/** While a state is being built, the runtime offers large slabs whose memory pages are already resident. */
 export const preallocatedSlabs: { take: (() => Buffer | undefined) | null } = { take: null };
 
 interface Slab {
-  /** `bytes` and `numbers` cover all of it. Asking them for it is a slow call into the runtime. */
+  /** The buffer behind `bytes` and `numbers`, cached because reading their `buffer` is a slow runtime call. */
   readonly memory: ArrayBufferLike;
   readonly bytes: Buffer;
   readonly numbers: DataView;
   readonly isLarge: boolean;
-  /** Its part of `slabBytes`. */
+  /** This slab's share of `slabBytes`. */
   countedBytes: number;
-  /** Bytes of it that versions still use. */
+  /** The bytes of this slab that versions still use. */
   usedBytes: number;
-  /** Its versions are being moved to other slabs. */
+  /** This slab's versions are being moved to other slabs. */
   isLeaving: boolean;
 }
 
@@ -148,7 +148,7 @@ export class SlabAllocator {
     return this.slabBytes < SMALL_STORE.bytes && this.#slabs.length - this.#freeNumbers.length <= SMALL_STORE.slabs;
   }
 
-  /** Further records go to this slab; 0: to a new one. */
+  /** Directs further records to this slab; 0: to a new slab. */
   #fill(number: number): void {
     const full = this.#filling;
     this.#filling = number;

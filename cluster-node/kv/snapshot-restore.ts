@@ -44,7 +44,7 @@ export async function restoreMachineParts(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): Promise<Slot> {
   const builder = new Builder(parts);
-  /** The beginning of a record that the last chunk has cut. It is a copy: chunks belong to the caller. */
+  /** The start of a record that was incomplete in the last chunk. It is a copy: chunks belong to the caller. */
   let begun = Buffer.alloc(0);
   let begunBytes = 0;
   const keep = (part: Buffer) => {
@@ -81,7 +81,7 @@ class Builder {
   #versions = 0;
   #session: { origin: number; boot: number; floor: number; last: number } | null = null;
   #bootsOfOrigin = new Set<number>();
-  /** null: the format has none. */
+  /** null: this snapshot format has no administrative state. */
   #adminChunks: Buffer[] | null = null;
   /** null: the format has no stamps. */
   #stamps: StampReader | null = null;

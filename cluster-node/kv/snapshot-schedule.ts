@@ -9,17 +9,17 @@
  */
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 
-/** Nodes compare the hash of their changes (`KeyValueMachine.stateHash`) at multiples of it; most snapshots fall on them too. */
+/** Nodes compare `KeyValueMachine.stateHash` at multiples of this many slots. Most snapshots fall there too. */
 export const HASH_CHECK_SLOT_INTERVAL = 1024;
 
 /** Executing one slot takes at least as long as loading this many bytes of a snapshot. */
 const SLOT_COST_BYTES = 512;
-/** The shortest distance of the snapshots in between. Values of 256 bytes or more fill the rule of bytes first. */
+/** Minimum slots between intermediate snapshots. Values of 256 bytes or more reach the byte threshold first. */
 const MIN_SLOTS_BETWEEN = 128 * HASH_CHECK_SLOT_INTERVAL;
-/** Their shortest distance in bytes of the log. Only entries above 256 KiB reach it before an agreed slot. */
+/** Minimum log bytes between intermediate snapshots. Only entries above 256 KiB reach it before an agreed slot. */
 const MIN_BYTES_BETWEEN = 256 * 1024 * 1024;
 
-/** Extra snapshots: their shortest and longest distance in slots, and what they may write for each slot. */
+/** Extra snapshots: the minimum and maximum interval in slots, and the bytes that they may write per slot. */
 const EXTRA = { minSlots: 16 * HASH_CHECK_SLOT_INTERVAL, maxSlots: 64 * HASH_CHECK_SLOT_INTERVAL, bytesPerSlot: 256 };
 
 /** The same on all nodes of a cluster. */
@@ -45,7 +45,7 @@ export interface SnapshotScheduleState {
   readonly lastDueSlot: Slot;
   /** Estimate of what the machine held at `lastDueSlot`. */
   readonly bytesThen: number;
-  /** Length of the values applied since. */
+  /** Total size of the values applied since `lastDueSlot`. */
   readonly bytesSince: number;
 }
 
@@ -91,7 +91,7 @@ export class SnapshotSchedule {
     this.#bytesSince = bytesSince;
   }
 
-  /** After each slot; `storedBytes` as in the store. */
+  /** Call this after each slot, with the store's `storedBytes`. */
   applied(slot: Slot, valueBytes: number, storedBytes: number): void {
     this.#bytesSince += valueBytes;
     this.#lastBytes = valueBytes;

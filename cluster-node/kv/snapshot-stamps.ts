@@ -49,7 +49,7 @@ export class StampReader {
   readonly #revision: number;
   #authors: AuthorText[] = [];
 
-  /** `revision` is that of the snapshot. */
+  /** `revision` is the snapshot's revision. */
   constructor(stamps: RevisionStamps, revision: number) {
     this.#stamps = stamps;
     this.#revision = revision;

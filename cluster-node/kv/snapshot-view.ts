@@ -1,6 +1,6 @@
 /**
  * Reads a machine's state while it keeps applying. Only sessions and leases are copied up front: the store keeps
- * versions, so the state of a moment ago is still there, and compaction spares it until the view is closed.
+ * versions, so the earlier state is still there, and compaction spares it until the view is closed.
  */
 import { crc32 } from 'node:zlib';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
@@ -196,7 +196,7 @@ export class ChunkWriter {
     }
   }
 
-  /** Everything written. */
+  /** Yields all remaining bytes, even if the last chunk is not full. */
   *rest(): Generator<Uint8Array, void, void> {
     this.#cut();
     yield* this.full();
@@ -215,7 +215,7 @@ export class ChunkWriter {
     return this;
   }
 
-  /** Nearly all records are pairs, so this one is written in one go. */
+  /** Nearly all records are pairs, so a pair is written in a single operation. */
   pair(versions: VersionStore, ref: VersionRef): void {
     const value = versions.value(ref);
     this.record(recordKind.pair, PAIR_RECORD_BYTES + value.length);

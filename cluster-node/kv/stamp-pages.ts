@@ -4,7 +4,7 @@ import type { AuthorText } from '../shared/contract/clients/stamp.ts';
 export const STAMPS_PER_PAGE = 4096;
 const STAMP_BYTES = 10;
 const MAX_OFFSET = 2 ** 32 - 1;
-/** What a page's list of authors takes for each, and what a text takes besides its characters. */
+/** Memory per entry in a page's list of authors, and per string in addition to its characters. */
 const AUTHOR_BYTES = 8;
 const TEXT_BYTES = 32;
 const MAX_SHARED_AUTHORS = 16_384;
@@ -16,7 +16,7 @@ export interface StampPage {
   readonly authors: AuthorText[];
   length: number;
   bytes: number;
-  /** Counted from the page's first stamp. */
+  /** Offsets from the revision of the page's first stamp. */
   revisions: Uint32Array;
   times: Uint32Array;
   /** Indexes into `authors`. */
@@ -28,7 +28,7 @@ export const stampTimeAt = (page: StampPage, at: number) => page.firstUnixMs + (
 export const stampAuthorAt = (page: StampPage, at: number) =>
   page.authors[page.authorNumbers[at] as number] as AuthorText;
 
-/** The last index below `length` for which the test holds, or -1. It must hold for all earlier ones too. */
+/** The last index below `length` that passes the test, or -1. All earlier indexes must pass too. */
 export function lastIndexWhere(length: number, holds: (at: number) => boolean): number {
   let low = 0;
   for (let high = length; low < high; ) {
@@ -47,7 +47,7 @@ export function stampPageIndex(pages: readonly StampPage[], revision: number): n
 /** The index of the revision's stamp, or -1. */
 export function stampIndexIn(page: StampPage, revision: number): number {
   const offset = revision - page.firstRevision;
-  // Pages of the history have every revision.
+  // Within the uncompacted history, a page has a stamp for every revision.
   if (offset < page.length && page.revisions[offset] === offset) return offset;
   const at = lastIndexWhere(page.length, (one) => (page.revisions[one] as number) <= offset);
   return page.revisions[at] === offset ? at : -1;

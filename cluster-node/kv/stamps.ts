@@ -64,19 +64,19 @@ export class RevisionStamps {
     return { kind: 'notRecorded', sinceUnixMs: last.atUnixMs, untilUnixMs: next?.atUnixMs ?? null };
   }
 
-  /** A time before the last one is raised to that. */
+  /** A time earlier than the last stamp's time is raised to that time. */
   add(revision: number, atUnixMs: number, author: AuthorText): void {
     this.lastUnixMs = Math.max(this.lastUnixMs, atUnixMs, 1);
     this.lastRevision = revision;
     this.#pages.append(revision, this.lastUnixMs, author);
   }
 
-  /** The store has this revision now. */
+  /** Records that the store had reached this revision by `atUnixMs`. */
   witness(revision: number, atUnixMs: number): void {
     if (revision > this.lastRevision) this.add(revision, atUnixMs, NO_AUTHOR);
   }
 
-  /** Lowers all later times to this one. */
+  /** Lowers all later times to `unixMs`. */
   setBack(unixMs: number): void {
     const pages = this.#pages.list;
     const kept = lastIndexWhere(pages.length - 1, (at) => (pages[at + 1] as StampPage).firstUnixMs <= unixMs) + 1;
@@ -149,7 +149,7 @@ export class StampView {
     this.#marks = pages.map(() => undefined);
   }
 
-  /** A version of this revision exists. */
+  /** Marks the revision's stamp as needed, because a version of that revision still exists. */
   mark(revision: number): void {
     const number = revision < this.compactedUpTo ? stampPageIndex(this.pages, revision) : -1;
     if (number === -1) return;
@@ -158,7 +158,7 @@ export class StampView {
     if (at !== -1) (this.#marks[number] ??= new Uint8Array(page.length))[at] = 1;
   }
 
-  /** Calls `visit` with the stamps of one page that count. */
+  /** Calls `visit` with each stamp of one page that is uncompacted or marked. */
   forEachIn(number: number, visit: (revision: number, atUnixMs: number, author: AuthorText) => void): void {
     const page = this.pages[number] as StampPage;
     const marks = this.#marks[number];

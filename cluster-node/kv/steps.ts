@@ -11,7 +11,7 @@ export function runToCompletion<Result>(steps: WorkSteps<Result>): Result {
   }
 }
 
-/** The first item of the stable order, or none. */
+/** The first item that a stable sort would return, if there is any. */
 export function* minInSteps<T>(items: readonly T[], compare: (a: T, b: T) => number): WorkSteps<T[]> {
   let least = 0;
   for (let at = 1; at < items.length; at++) {

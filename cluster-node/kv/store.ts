@@ -28,7 +28,7 @@ export function isOpenEndedRange(rangeEnd: Uint8Array): boolean {
   return rangeEnd.length === 1 && rangeEnd[0] === 0;
 }
 
-/** For a range of more than one key. null: it has no end. */
+/** The exclusive end of a range of more than one key; null if the range is unbounded. */
 export function keyRangeEnd({ rangeEnd }: KeyRange): KeyText | null {
   return isOpenEndedRange(rangeEnd) ? null : keyText(rangeEnd);
 }
@@ -53,14 +53,14 @@ export interface StoreView extends StoreState {
 
 /** What `storedBytes` counts for a version besides key and value. Snapshots contain the sum, so it must never change. */
 export const VERSION_OVERHEAD_BYTES = 48;
-/** Changes in one step of a transaction: about a millisecond. So many bytes count as one more change. */
+/** Changes per step of a transaction (about a millisecond), and the bytes that count as one more change. */
 const CHANGES_PER_STEP = 1024;
 const BYTES_PER_CHANGE = 1024;
 
 export class MvccStore {
   /** Resolves the refs that `latest` and `someExisting` return, which are valid until the next `sweep`. */
   readonly versions = new VersionStore();
-  /** It includes the changes of the open transaction. Read-only outside the store. */
+  /** The index includes the changes of the open transaction. Read-only outside the store. */
   readonly byRevision = new RevisionIndex(this.versions);
   readonly leases = new Leases();
   readonly stamps = new RevisionStamps();
@@ -87,7 +87,7 @@ export class MvccStore {
   get visibleRevision(): number {
     return this.#changes > 0 && !this.#isPaused ? this.#revision + 1 : this.#revision;
   }
-  /** Reads below it are refused; -1 when nothing was compacted. */
+  /** Reads below this revision are refused; -1 when nothing was compacted. */
   get compactedUpTo(): number {
     return this.#compactedUpTo;
   }
@@ -120,8 +120,8 @@ export class MvccStore {
   }
 
   /**
-   * Adds the keys that exist in the range at `revision` (compactedUpTo or later) to `found`, ascending. It looks at
-   * `atMost` keys, and returns the key from which to go on, or null at the end of the range.
+   * Adds the keys that exist in the range at `revision` (compactedUpTo or later) to `found`, ascending. It examines
+   * `atMost` keys, and returns the key from which to continue, or null at the end of the range.
    */
   someExisting(
     range: KeyRange,
@@ -176,7 +176,7 @@ export class MvccStore {
     }
   }
 
-  /** Copies what it keeps. */
+  /** Copies the key and the value. */
   put(change: { readonly key: Uint8Array; readonly value: Uint8Array; readonly lease: bigint }): void {
     const { key, value, lease } = change;
     const revision = this.#revision + 1;
@@ -185,7 +185,7 @@ export class MvccStore {
     this.#noteChange(ref, ref);
   }
 
-  /** Deletes the keys that exist in the range; returns their number. `onDeleted` hears each pair, by ascending key. */
+  /** Deletes the range's existing keys and returns their number. Calls `onDeleted` for each pair, in key order. */
   *deleteRange(range: KeyRange, onDeleted?: (pair: VersionRef) => void): WorkSteps<number> {
     const before = this.#changes;
     let next: KeyText | null = null;
@@ -219,7 +219,7 @@ export class MvccStore {
     }
   }
 
-  /** True once for each step's worth of work. The caller then yields. `work` is what it adds, in changes. */
+  /** Adds `work`, measured in changes. Returns true when a step is full; the caller must then yield. */
   endsStep(work = 0): boolean {
     this.#work += work;
     if (this.#work < CHANGES_PER_STEP) return false;
@@ -282,7 +282,10 @@ export class MvccStore {
     this.#compactedUpTo = from;
   }
 
-  /** Only between transactions, or in a pause of one. Then `hash` and `storedBytes` include its changes so far. */
+  /**
+   * Call this only between transactions or while a transaction is paused. In a pause, `hash` and `storedBytes` include
+   * the transaction's changes so far.
+   */
   openView(): StoreView {
     const reader = this.versions.slabs.openReader();
     const view: StoreView = {

@@ -20,9 +20,9 @@ interface Cursor {
   readonly isDropping: boolean;
 }
 
-/** Moving so many bytes counts as examining one more version. */
+/** Moving this many bytes counts as examining one more version. */
 const BYTES_PER_VERSION = 1024;
-/** Trimming a page of stamps counts as examining so many versions. */
+/** Trimming a page of stamps counts as examining this many versions. */
 const VERSIONS_PER_PAGE = 512;
 
 export class CompactionSweeper {
@@ -30,7 +30,7 @@ export class CompactionSweeper {
   readonly #versions: VersionStore;
   readonly #index: RevisionIndex;
   readonly #stamps: RevisionStamps;
-  /** That of the last dropping pass. */
+  /** The stamp trimming that belongs to the last pass that dropped versions. */
   #trim: ReturnType<RevisionStamps['beginTrim']> | null = null;
   /** The versions dropped by a compaction at this revision have been freed, apart from the pass in progress. */
   #sweptUpTo = -1;
@@ -159,7 +159,7 @@ export class CompactionSweeper {
     this.#versions.drop(version);
   }
 
-  /** False if it was its key's newest version and no longer is. */
+  /** False if the cursor's version was its key's newest version and no longer is. */
   #isStillThere({ key, newer, version }: Cursor): boolean {
     return newer !== NO_VERSION || this.#keys.get(key) === version;
   }

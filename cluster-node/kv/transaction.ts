@@ -54,7 +54,7 @@ function onlyReads({ request: op }: RequestOp): boolean {
   return op?.$case === 'requestRange' || (op?.$case === 'requestTxn' && isReadOnlyTxn(op.value));
 }
 
-/** Whether it may put anything, in whichever branch. */
+/** Whether either branch of the transaction contains a put. */
 export function hasPut({ success, failure }: TxnRequest): boolean {
   return success.some(mayPut) || failure.some(mayPut);
 }
@@ -64,8 +64,9 @@ function mayPut({ request: op }: RequestOp): boolean {
 }
 
 /**
- * Whether it compares one key, puts one key if that succeeds, and otherwise reads at most one key. Kubernetes creates and
- * updates objects in this way. Such a transaction cannot be long or change a key twice, so it needs few checks.
+ * Whether the transaction compares one key, puts one key if that succeeds, and otherwise reads at most one key.
+ * Kubernetes creates and updates objects in this way. Such a transaction cannot be long or change a key twice, so it
+ * needs few checks.
  */
 export function isConditionalPut({ compare, success, failure }: TxnRequest): boolean {
   if (compare.length !== 1 || success.length !== 1 || failure.length > 1) return false;
@@ -89,8 +90,8 @@ export function tryConditionalPut(store: MvccStore, request: TxnRequest): TxnRes
 }
 
 /**
- * True when the caller accepts this node's own state, however old, in every range. A transaction that only compares has
- * no such range, so it reads like a linearizable one (etcd answers it from the node's own state).
+ * Whether every range of the transaction allows a stale, local read. A transaction that only compares has no range, so
+ * it is treated as linearizable (etcd answers it from the node's own state).
  */
 export function isSerializable(request: TxnRequest): boolean {
   const operations = [...request.success, ...request.failure];
@@ -213,7 +214,7 @@ function* readBytes(store: MvccStore, ops: readonly RequestOp[]): WorkSteps<numb
   return bytes;
 }
 
-/** It covers several keys or goes back in history. Many short ones together take as long as a long one. */
+/** Whether the operation covers several keys or reads history. Many short scans cost as much as a long scan. */
 function isScan(op: RequestOp['request']): boolean {
   if (op?.$case === 'requestRange') return op.value.rangeEnd.length > 0 || op.value.revision > 0n;
   return op?.$case === 'requestDeleteRange' && op.value.rangeEnd.length > 0;
@@ -257,7 +258,7 @@ function* execute(store: MvccStore, path: TxnPath): WorkSteps<TxnResponse> {
   return { header: revisionHeader(0), succeeded: path.succeeded, responses };
 }
 
-/** Must hold for every key of the range. A missing key counts as zeros, but its value never compares. */
+/** Whether `compare` holds for all keys of the range. A missing key counts as zeros, but fails value comparisons. */
 function* holds(scanner: KeyScanner, compare: Compare, revision: number): WorkSteps<boolean> {
   const { versions } = scanner.store;
   const orderOf = comparatorOf(versions, compare);

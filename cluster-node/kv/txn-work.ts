@@ -1,5 +1,5 @@
 /**
- * Keeps a transaction out if its ranges visit the same keys again and again. Every node executes a change before
+ * Rejects a transaction if its ranges visit the same keys again and again. Every node executes a change before
  * the next one, and thousands of ranges over a large store would keep all later changes waiting for minutes.
  */
 import { RangeRequest_SortTarget as Target, type RangeRequest, type TxnRequest } from '../shared/contract/etcd/rpc.ts';
@@ -31,11 +31,11 @@ interface Parts {
   /** The comparisons and operations that cover several keys or go back in history. */
   readonly scans: Scan[];
   readonly puts: KeyText[];
-  /** The ranges of a transaction that only reads keep no change waiting, so only its comparisons count. */
+  /** The ranges of a read-only transaction block no writes, so only its comparisons count. */
   readonly isReadOnly: boolean;
 }
 
-/** Both branches count. Its own work is bounded by the same limit. The store may change between its steps. */
+/** Counts both branches. The same limit bounds the check's own work. The store may change between steps. */
 export function* checkTxnCost(store: MvccStore, request: TxnRequest): WorkSteps<EtcdError | null> {
   const { scans, puts } = partsOf(request, { scans: [], puts: [], isReadOnly: isReadOnlyTxn(request) });
   if (scans.length <= VISITS_PER_VERSION && scans.every(({ sortTarget = Target.KEY }) => sortTarget === Target.KEY))

@@ -39,7 +39,7 @@ const KEY_BYTES = 8;
 const SHORT_VALUE_BYTES = 10;
 const LONG_VALUE_BYTES = 12;
 const LEASE = 16;
-/** Offsets of the three counters in the short head. In the long head they are twice as far. */
+/** Offsets of the three counters in the short head. In the long head the offsets are doubled. */
 const REVISION = 12;
 const CREATE_REVISION = 16;
 const VERSION = 20;

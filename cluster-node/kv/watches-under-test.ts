@@ -1,4 +1,4 @@
-/** A store with its watches, whose turns the test runs, and a watcher that records what it gets. */
+/** A store with its watches, whose time slices the test runs, and a watcher that records what it gets. */
 import type { KeyChange } from './key-change.ts';
 import { KeyValueMachine } from './machine.ts';
 import { runToCompletion } from './steps.ts';
@@ -13,7 +13,7 @@ export const keysOf = (text: string, count: number) =>
 export class Client implements Watcher {
   readonly heard: string[] = [];
   readonly range: KeyRange;
-  /** It takes this many more deliveries. */
+  /** `room`: how many more deliveries the stream accepts. */
   stream = { room: Infinity };
   isRefusing = false;
   timesInStep = 0;
@@ -51,7 +51,7 @@ export class Client implements Watcher {
 export class Node {
   #machine = new KeyValueMachine();
   #nowMs = 1000;
-  /** Each reading of the clock advances it so far. By default, a turn has time for one step. */
+  /** Each read advances the clock by this much. With the default, a time slice fits one step. */
   stepMs = 1;
   readonly tasks: { readonly delayMs: number; readonly run: () => void }[] = [];
   readonly watches = new WatchRegistry({
@@ -74,7 +74,7 @@ export class Node {
     return this.store.revision;
   }
 
-  /** A transaction for each. Returns the first revision. */
+  /** Puts each key in its own transaction. Returns the first revision. */
   putEach(keys: readonly string[], bytes = 0): number {
     return keys.map((key) => this.change([key], { bytes }))[0] as number;
   }

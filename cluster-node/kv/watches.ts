@@ -18,16 +18,16 @@ export interface Watcher {
   readonly range: KeyRange;
   /** Watchers with the same stream have the same `hasRoom`. By default a watcher is its own stream. */
   readonly stream?: object;
-  /** Whether it can take more now. Call `WatchRegistry.resume` when this becomes true again. */
+  /** Whether the watcher can take more changes. Call `WatchRegistry.resume` when this becomes true again. */
   readonly hasRoom: boolean;
   /**
    * Delivers whole revisions in order; the changes must be read at once. Returns false to refuse them now; they are
    * delivered again later. Watchers of the same keys get the same list, one after the other; `crowd` is their number.
    */
   tell(changes: readonly KeyChange[], versions: VersionStore, crowd: number): boolean;
-  /** It has received everything up to now. */
+  /** Called when the watcher has caught up with the current revision. */
   onInStep(): void;
-  /** Its next revision is compacted, or (null) a single revision is too large to deliver. It receives nothing more. */
+  /** Ends the watcher: its next revision is compacted, or (null) a single revision is too large to deliver. */
   onLost(compactedUpTo: number | null): void;
 }
 
@@ -43,10 +43,10 @@ export interface WatchParts {
 interface Registration extends TextRange {
   readonly watcher: Watcher;
   readonly stream: object;
-  /** It needs no earlier revision than this. Not updated while it is in step or has a cursor. */
+  /** The first revision that the watcher still needs. Not updated while the watcher is in step or has a cursor. */
   next: number;
   isBehind: boolean;
-  /** Until it is in step again, reading its keys directly is not worth a try. */
+  /** Reading the watcher's keys directly is not worth trying until the watcher has caught up. */
   needsCursor: boolean;
 }
 
@@ -58,7 +58,7 @@ const CHANGES_PER_STEP = 2048;
 const BY_KEY = { maxChanges: 256, minVisits: 32, maxVisits: 16_384, missedPerVisit: 4 };
 /** After catching up for this long, the node attends to its other work. */
 const SLICE_MS = 0.5;
-/** To gain on busy writers, a turn goes on until it has read this many revisions for each new one, or for so long. */
+/** To outpace writers, a time slice reads `readPerWritten` revisions per new revision, for at most `maxMs`. */
 const GAINING = { readPerWritten: 2, maxMs: 10 };
 /** Wait before retrying a watcher that had room and still refused. */
 const PAUSE_MS = 100;
@@ -66,7 +66,7 @@ const PAUSE_MS = 100;
 export class WatchRegistry {
   readonly #parts: WatchParts;
   readonly #places = new Map<Watcher, Registration>();
-  /** Invariant: each watcher is in exactly one of these four. */
+  /** Invariant: each watcher is in exactly one of the next four collections. */
   readonly #inStep = new RangeIndex<Registration>();
   readonly #cursors = new WatchCursors<Registration>();
   readonly #queueOfStream = new Map<object, Set<Registration>>();
@@ -77,7 +77,7 @@ export class WatchRegistry {
   /** The watchers in step have received everything up to this revision. */
   #reportedUpTo = 0;
   #isSliceDue = false;
-  /** Revisions that the cursors must still read in the turn that is due. */
+  /** Revisions that the cursors must still read in the next time slice. */
   #owedRevisions = 0;
 
   constructor(parts: WatchParts) {
@@ -126,7 +126,7 @@ export class WatchRegistry {
     if (this.#places.size === 0) this.#history = null;
   }
 
-  /** Whether it has begun and has received everything up to now. */
+  /** Whether the watcher has started and has received every change so far. */
   isUpToDate(watcher: Watcher): boolean {
     const place = this.#places.get(watcher);
     if (place === undefined || this.#reportedUpTo !== this.#history?.revision) return false;
@@ -140,7 +140,7 @@ export class WatchRegistry {
     this.#scheduleSlice();
   }
 
-  /** Call this in the same turn in which slots were executed or the machine was replaced. */
+  /** Call this in the same event loop iteration in which slots were executed or the machine was replaced. */
   onApplied(): void {
     const before = this.#history;
     if (before === null) return;
@@ -176,7 +176,7 @@ export class WatchRegistry {
     }
   }
 
-  /** Delivers the changes piece by piece. A watcher that stops taking them is removed from `places`, and waits. */
+  /** Delivers the changes in chunks. A watcher that stops taking them is removed from `places`, and waits. */
   #tell(places: Set<Registration>, changes: readonly KeyChange[], versions: VersionStore): void {
     const crowd = places.size;
     for (let at = 0; at < changes.length && places.size > 0; ) {
@@ -186,7 +186,7 @@ export class WatchRegistry {
         const { watcher, next } = place;
         const own = (chunk[0] as KeyChange).revision >= next ? chunk : chunk.filter(({ revision }) => revision >= next);
         if (own[0] === undefined || (watcher.hasRoom && watcher.tell(own, versions, crowd))) continue;
-        // A cursor lets a crowd share the encoding of its events.
+        // A cursor lets watchers of the same keys share their encoded events.
         place.needsCursor ||= crowd > 1;
         this.#stopAt(place, own[0].revision);
         places.delete(place);
@@ -214,7 +214,7 @@ export class WatchRegistry {
     if (watcher.hasRoom) this.resume(stream);
   }
 
-  /** Takes it out of wherever it is. It counts as behind afterwards. */
+  /** Removes the watcher from whichever collection holds it. The watcher then counts as behind. */
   #detach(place: Registration): void {
     if (!place.isBehind) this.#inStep.delete(place);
     place.isBehind = true;
@@ -239,7 +239,7 @@ export class WatchRegistry {
     });
   }
 
-  /** Repeats the step until it finds nothing to do, or this turn's time is used. */
+  /** Repeats the step until it finds nothing to do, or the time slice ends. */
   #repeat(step: () => boolean, allowedMs = () => SLICE_MS): void {
     const beganMs = this.#parts.nowMs();
     while (step()) if (this.#parts.nowMs() - beganMs >= allowedMs()) return this.#scheduleSlice();
@@ -329,7 +329,7 @@ function isTooMuch({ byRevision }: KeyHistory, from: number, upTo: number): bool
   return byRevision.count(from, upTo, MAX_CHANGES_AT_ONCE) > MAX_CHANGES_AT_ONCE;
 }
 
-/** All that the watcher has missed, if its keys tell that at less cost than the revisions; otherwise null. */
+/** The changes that the watcher has missed, if reading by key is cheaper than reading by revision; otherwise null. */
 function fewChangesOf({ watcher, next: from }: Registration, history: KeyHistory): KeyChange[] | null {
   const upTo = history.revision;
   const missed = history.byRevision.count(from, upTo, BY_KEY.maxVisits * BY_KEY.missedPerVisit);

@@ -6,9 +6,9 @@ import * as z from 'zod';
 import { memberAddressSchema } from '../../shared/contract/cluster/node-config.ts';
 
 const name = z.string();
-/** bcrypt's text. Empty: no password matches. */
+/** A bcrypt hash in text form. Empty: no password matches. */
 const passwordHash = z.string();
-/** One character a byte, as `KeyText`. */
+/** Keys have one character per byte, as in `KeyText`. */
 const range = { key: z.string(), rangeEnd: z.string() };
 /** The public key with which one node's tokens are verified. */
 const signer = z.string();

@@ -18,7 +18,7 @@ const PASS_ALARMS = new Set<KvOperation['kind']>(['admin', 'leaseRenew', 'leaseE
 export class AdminState {
   readonly auth = new AuthStore();
   readonly #leases: Pick<Leases, 'get'>;
-  /** Computed when a user first needs them after a change. */
+  /** Each user's permissions, computed on first use after a change. */
   readonly #rights = new Map<string, UserRights>();
   #alarms: Alarm[] = [];
   #places: MemberEndpoint[] = [];
@@ -46,7 +46,7 @@ export class AdminState {
     return this.#isUsed ? { auth: this.auth.content(), alarms: this.#alarms, places: this.#places } : null;
   }
 
-  /** The state must be unused. */
+  /** Requires that `isUsed` is false. */
   restore(content: AdminContent | null): void {
     if (content === null) return;
     this.#isUsed = true;
@@ -80,7 +80,7 @@ export class AdminState {
     return isPermitted ? null : authErrors.permissionDenied;
   }
 
-  /** Why a decided operation is not executed; null: it is. */
+  /** The error with which a decided operation is refused; null if it may be executed. */
   refusal(operation: KvOperation, user: string | undefined): EtcdError | null {
     if (!this.#isUsed) return null;
     const isChecked = user !== undefined || !isHousekeeping(operation);

@@ -9,9 +9,9 @@ export const ROOT_NAME = 'root';
 
 /** A node adds a signer at the first login after its start. Tokens of a dropped signer are invalid. */
 const MAX_SIGNERS = 256;
-/** Every change of a user carries the name in the log. */
+/** Limited because every log entry that a user writes contains the user's name. */
 const MAX_NAME_BYTES = 1024;
-/** Users and roles go into a snapshot in one step. */
+/** Limited because all users and roles are written to a snapshot in one step. */
 const MAX_BYTES = 8 * 1024 * 1024;
 const growing = new Set<AuthChange['verb']>(['user add', 'user grant-role', 'role add', 'role grant-permission']);
 

@@ -37,7 +37,7 @@ export class UserRights {
     return this.#coversLease(this.#writable, id);
   }
 
-  /** Both branches count, whichever is taken. */
+  /** Checks both branches, whichever is taken. */
   mayTransact(request: TxnRequest): boolean {
     // A lease may have many keys, so each is checked once.
     const leases = new Set<bigint>();

@@ -53,7 +53,7 @@ interface TreeNode {
   readonly flags: number;
 }
 
-/** The file in pieces. Each takes little work, and is valid until the next is requested. Those of the first pass are empty. */
+/** Yields the file in cheap chunks, each valid until the next is requested. The first pass yields empty chunks. */
 export function* writeBolt(buckets: BoltBuckets): Generator<Uint8Array, void, void> {
   let root = { id: 0, pages: 0 };
   for (const batch of inBatches(new Layout().nodes(buckets))) {
@@ -75,7 +75,7 @@ export function* writeBolt(buckets: BoltBuckets): Generator<Uint8Array, void, vo
 class Layout {
   #nextId = FREE_LIST_PAGE + 1;
 
-  /** In the order of their pages; the root comes last. */
+  /** Yields the tree nodes in page order; the root comes last. */
   *nodes(buckets: BoltBuckets): Generator<TreeNode, void, void> {
     const roots: BucketEntry[] = [];
     for (const name of Object.keys(buckets).sort()) {
@@ -128,7 +128,7 @@ function* leavesOf(entries: Iterable<BucketEntry>): Generator<BucketEntry[], voi
   yield leaf;
 }
 
-/** Equal shares, because bbolt panics when it deletes below a branch that has only one child. */
+/** Splits the children evenly, because bbolt panics when it deletes below a branch that has only one child. */
 function branchesOf(children: readonly Child[]): Child[][] {
   const count = Math.ceil(children.length / MAX_CHILDREN);
   const startOf = (branch: number) => Math.floor((branch * children.length) / count);

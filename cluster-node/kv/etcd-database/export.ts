@@ -24,7 +24,7 @@ interface History {
   readonly order: Uint32Array;
 }
 
-/** The file in pieces, as `writeBolt` gives them. The caller closes the view. */
+/** Yields the file in chunks, like `writeBolt`. The caller closes the view. */
 export function* exportDatabase({ view, leases, auth }: MachineContent): Generator<Uint8Array, void, void> {
   const listing = listHistory(view);
   let step = listing.next();

@@ -90,7 +90,7 @@ function* writeKeys(out: ChunkWriter, source: Source): Generator<Uint8Array, voi
       if (isNewest) {
         out.record(recordKind.key, pair.key.length).bytes(pair.key);
         written.keys++;
-        // etcd keeps a key whose lease is missing for ever, as one without a lease.
+        // If a key's lease is missing, etcd keeps the key for ever, as if it had no lease.
         if (!source.leaseIds.has(pair.lease)) pair.lease = 0n;
       }
       isNewest = false;
@@ -103,7 +103,7 @@ function* writeKeys(out: ChunkWriter, source: Source): Generator<Uint8Array, voi
   out.record(recordKind.end, END_RECORD_BYTES).u64(written.keys).u64(written.versions).u32(crc);
 }
 
-/** Newest first, without those that a compaction drops. A deletion has version 0. */
+/** A key's versions, newest first, without the compacted versions. A deletion has version 0. */
 function* keptVersions(
   { file, index: { rows }, compactedUpTo }: Source,
   newest: number,
