@@ -47,32 +47,31 @@ export class DataFiles {
     const { dataDir, driver } = this.#parts;
     const lost = await this.#watch.lost(this.#needed(snapshot()));
     const { lastWrite } = driver;
-    // Without a descriptor this last check must wait; the others need none.
+    // This last check is postponed while no file descriptor is available; the other checks need no descriptor.
     if (lost.length === 0 && lastWrite !== null) {
       const place = { path: join(dataDir, lastWrite.file), offset: lastWrite.offset };
       lost.push(...(await this.#watch.overwritten(place).catch(() => [])));
     }
-    // The node itself may have removed some meanwhile.
+    // The node itself may have removed some files meanwhile.
     const needed = new Set(this.#needed(snapshot()).map(({ path }) => path));
     const byPath = new Map([...this.missed(), ...lost].map((file) => [file.path, file]));
     return [...byPath.values()].filter(({ path }) => needed.has(path));
   }
 
-  /** Segments that a write found missing since this or `lost` was last called. Asks no disk. */
+  /** Segments that a write found missing since the last call of this method or `lost`. Does no I/O. */
   missed(): LostFile[] {
     const { dataDir, driver } = this.#parts;
     return driver.takeMissed().map((file) => ({ path: join(dataDir, file), how: 'gone' }));
   }
 
-  /** Whether `rewriteSmallFiles` writes this one. */
+  /** Whether `rewriteSmallFiles` writes this file. */
   isSmall(path: string): boolean {
     return this.#smallFiles().some((file) => file.path === path);
   }
 
   /**
-   * Writes everything again except log and snapshot. The mark comes before the superblock, so that a start in between
-   * is refused. Throws DataMismatchError while the folder is
-   * elsewhere, DataLockedError, or the system's error.
+   * Writes everything again except log and snapshot. The sync mark is written before the superblock, so that a start in
+   * between is refused. Throws DataMismatchError while the folder is elsewhere, DataLockedError, or the system's error.
    */
   async rewriteSmallFiles(): Promise<void> {
     const { dataDir, firstStartPath, superblock, driver } = this.#parts;
@@ -92,7 +91,7 @@ export class DataFiles {
     await this.#watch.accept(this.#smallFiles());
   }
 
-  /** A new log begins: what was known of the old files says nothing about those that take their names. */
+  /** Call this when a new log begins: the old files' metadata does not apply to new files with the same names. */
   forget(): void {
     this.#watch.forget();
     this.#parts.driver.takeMissed();
@@ -104,7 +103,7 @@ export class DataFiles {
     this.#lock = null;
   }
 
-  /** A second folder beside one that was only moved would leave two that claim to be this node's. */
+  /** If the folder was only moved, recreating it would leave two folders that claim to be this node's. */
   async #regainFolder(): Promise<void> {
     const { dataDir } = this.#parts;
     const [held, found] = [await this.#folder.stat(), await statOf(dataDir)];

@@ -1,7 +1,7 @@
 /**
- * Counts failed writes and syncs across restarts, in a note in the data folder. After the first one the process ends
- * and restarts, so that the log is read and checked again. After a second one soon afterwards the disk is not trusted,
- * and the node stays down until someone has looked at it.
+ * Counts failed writes and syncs across restarts, in a note in the data folder. After the first failure the process
+ * ends and restarts, so that the log is read and checked again. After a second failure soon afterwards the disk is not
+ * trusted, and the node stays down until an operator has inspected it.
  */
 import { closeSync, fsyncSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,8 +12,8 @@ const NOTE = 'disk-failed';
 const SOON_MS = 60 * 60 * 1000;
 
 /**
- * Records a failure. Returns true if the node must stay down, because this is the second one. The count then restarts,
- * because only an operator starts the node again. Throws the system's error.
+ * Records a failure. Returns true if the node must stay down, because this is the second failure. The count then
+ * restarts, because only an operator starts the node again. Throws the system's error.
  */
 export function noteDiskFailure(dataDir: string, nowUnixMs: number): boolean {
   const path = join(dataDir, NOTE);

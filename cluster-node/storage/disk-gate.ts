@@ -10,7 +10,7 @@ export class DiskFaultGate {
     return this.#obstacles.size === 0;
   }
 
-  /** Returns the function that removes it. */
+  /** Returns the function that removes the obstacle. */
   add(obstacle: Obstacle): () => void {
     this.#obstacles.add(obstacle);
     return () => void this.#obstacles.delete(obstacle);

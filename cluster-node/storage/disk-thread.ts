@@ -1,8 +1,8 @@
 /**
  * Does synchronous writes off the event loop. A dedicated thread sleeps on shared memory, writes the given bytes with
  * O_DSYNC, and wakes the caller the same way. That saves one hop in each direction compared with libuv's pool, and
- * never queues behind the pool's other work (TLS keys, file reads, name look-ups). Waking the caller costs a turn of
- * its event loop, so a write that nobody awaits is reported only when the loop next turns for another reason.
+ * never queues behind the pool's other work (TLS keys, file reads, name look-ups). Waking the caller costs an iteration
+ * of its event loop, so a write that nobody awaits is reported only when the loop next wakes for another reason.
  *
  * The thread's program is the text of one function, so that it is the same from source, in tests and in the one-file
  * bundle.
@@ -132,7 +132,7 @@ export class DiskThread {
     this.#isWriting = false;
   }
 
-  /** The thread sends its error before it answers, but the message arrives in a separate turn of the event loop. */
+  /** The thread sends its error before it answers, but the message arrives in another event loop iteration. */
   async #reason(): Promise<Error> {
     while (this.#failure === null && this.#death === null) await new Promise((resolve) => setImmediate(resolve));
     const failure = this.#failure ?? this.#death;

@@ -1,6 +1,6 @@
 /** Why a node's data folder cannot be used. Each says what to do next, because an operator reads it in the node's log. */
 
-/** Follows "replace the node". */
+/** Follows the advice "replace the node" in error messages. */
 export const REPLACE_NODE_NOTE = 'the other nodes have its data, and the new node can use the same host';
 
 /** Data that was synced once fails its check. Continuing without it could break promises. */
@@ -27,7 +27,7 @@ const hasCode =
     codes.includes((error as NodeJS.ErrnoException | null)?.code ?? '');
 
 export const isNoSpace = hasCode('ENOSPC', 'EDQUOT');
-/** This process or the whole host has none left. Only opening fails so; nothing on disk is in doubt. */
+/** The process or the host has no file descriptors left. This affects only opening, so the data on disk is intact. */
 export const isOutOfDescriptors = hasCode('EMFILE', 'ENFILE');
 export const isReadOnlyError = hasCode('EROFS');
 export const isNotFoundError = hasCode('ENOENT', 'ENOTDIR');

@@ -12,9 +12,9 @@ const WITNESS_BYTES = 64;
 
 export interface WatchedFile {
   readonly path: string;
-  /** The size that it was written with, if that is known. */
+  /** The size that the file had when it was written, if known. */
   readonly sizeBytes?: number;
-  /** The node may still write into it, so its time of modification says nothing. */
+  /** The node may still write to the file, so its modification time is ignored. */
   readonly isInUse?: boolean;
 }
 
@@ -30,7 +30,7 @@ export interface WriteLocation {
 }
 
 interface Sighting {
-  /** null: it was missing at the start. */
+  /** null: the file was missing at the start. */
   readonly stats: Stats | null;
   readonly isInUse: boolean;
 }
@@ -39,12 +39,12 @@ export class FileMonitor {
   #seen = new Map<string, Sighting>();
   #witness: (WriteLocation & { readonly bytes: Buffer }) | null = null;
 
-  /** Accepts these files as they are now, also missing ones: the start has dealt with what was lost before it. */
+  /** Takes the files' current state as the baseline, even if missing: startup has handled earlier losses. */
   async accept(files: readonly WatchedFile[]): Promise<void> {
     for (const { path, isInUse = false } of files) this.#seen.set(path, { stats: await statOf(path), isInUse });
   }
 
-  /** The node has written its files anew. */
+  /** Discards the baseline after the node has rewritten its files. */
   forget(): void {
     this.#seen.clear();
     this.#witness = null;
@@ -69,7 +69,7 @@ export class FileMonitor {
 
   /**
    * An older copy that is written over a file in use keeps its inode and size. So this reads back the newest write,
-   * and the one that was the newest at the call before. Throws the system's error.
+   * and the write that was newest at the previous call. Throws the system's error.
    */
   async overwritten(newest: WriteLocation): Promise<LostFile[]> {
     const before = this.#witness;
@@ -84,7 +84,7 @@ export class FileMonitor {
   }
 }
 
-/** A folder that somebody has replaced by one of their own hides the files, and the next start would not find them. */
+/** Inaccessible files count as missing: if a user has replaced their folder, the next start cannot find them. */
 function unlessOutOfReach(error: NodeJS.ErrnoException): null {
   if (error.code === 'EACCES' || error.code === 'ESTALE') return null;
   throw error;

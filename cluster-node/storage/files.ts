@@ -136,7 +136,7 @@ export async function createZeroed(path: string, sizeBytes: number): Promise<voi
   const handle = await open(path, 'w', 0o600);
   try {
     for (let at = 0; at < sizeBytes; at += ZEROS.length) {
-      // In steps, so that the log's writes never wait behind a whole segment.
+      // Sync in steps, so that the log's writes never wait behind a whole segment.
       if (at > 0) await handle.datasync();
       await writeFully(handle, ZEROS.subarray(0, sizeBytes - at), at);
     }

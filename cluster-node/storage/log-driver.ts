@@ -3,8 +3,8 @@
  * else through libuv's pool. Nothing here decides what is written.
  *
  * A failed write is fatal for the process (Rebello et al., ATC'20: after a failed fsync the page cache cannot be
- * trusted). Three errors pass and leave nothing in doubt: no space, no file descriptor, a missing file. Then the same
- * command is retried until it succeeds, and nothing counts as durable meanwhile.
+ * trusted). Three errors are transient and leave nothing in doubt: no space, no file descriptor, a missing file. Then
+ * the same command is retried until it succeeds, and nothing counts as durable meanwhile.
  */
 import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
@@ -64,11 +64,11 @@ export class LogDriver {
   #createdFromMs = 0;
   /** When each lane began to wait at the gate. */
   readonly #gatedFromMs: Record<LogLane, number | null> = { log: null, side: null };
-  /** The error for which nothing becomes durable, and since when. */
+  /** The error that blocks all writes, and when it began. */
   #stalled: { readonly error: unknown; readonly fromMs: number } | null = null;
   /** While closing, a command that fails is not retried. */
   #isClosing = false;
-  /** A command failed with a passing error while closing. */
+  /** A command failed with a transient error while closing. */
   #hasGivenUp = false;
   #isClosed = false;
   #hasFailed = false;
@@ -90,7 +90,8 @@ export class LogDriver {
   /** If `isAwaited` is false and the disk is idle, `onDurable` is called only after `attend`. */
   flush(isAwaited = true): void {
     this.planner.flush();
-    // This applies only to the write that begins now: for a later one it is not known whether the event loop turns after it.
+    // This applies only to the write that begins now: for a later write it is not known whether the event loop wakes
+    // afterwards.
     this.#isAwaited = isAwaited;
     this.#pump('log');
     this.#isAwaited = true;
@@ -106,7 +107,7 @@ export class LogDriver {
   writingForMs(nowMs: number): number {
     const gated = this.#gatedFromMs;
     const creatingMs = this.planner.waitsForSegment ? nowMs - (gated.side ?? this.#createdFromMs) : 0;
-    // Peers are told of a full disk by itself.
+    // A full disk is reported to peers separately.
     const stalledMs = this.#stalled === null || isNoSpace(this.#stalled.error) ? 0 : nowMs - this.#stalled.fromMs;
     return Math.max(creatingMs, stalledMs, nowMs - (gated.log ?? nowMs), this.#thread.writingForMs(nowMs));
   }
@@ -124,7 +125,10 @@ export class LogDriver {
     return missed;
   }
 
-  /** Writes what is due, and resolves once a command has made this true. Throws LogClosedError if the log is closed first. */
+  /**
+   * Flushes pending records, and resolves once a command has made `isReached` true. Throws LogClosedError if the log is
+   * closed first.
+   */
   until(isReached: () => boolean): Promise<void> {
     if (this.#isClosed) return Promise.reject(new LogClosedError());
     const reached = new Promise<void>((resolve, reject) => this.#waiters.push({ isReached, resolve, reject }));
@@ -213,8 +217,8 @@ export class LogDriver {
   }
 
   /**
-   * A batch needs a file to go to, or the new log behind it could never be written. The folders and the mark are made
-   * again by data-files.ts.
+   * Recreates a missing segment file, or its batch would block the new log that is queued behind it. data-files.ts
+   * recreates the folders and the sync mark.
    */
   async #onMissing(command: DiskCommand): Promise<void> {
     if (command.kind !== 'write' || command.lane === 'side') return;

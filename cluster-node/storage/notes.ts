@@ -1,17 +1,17 @@
-/** The formats of two small notes beside the log, for the node that keeps them (server/) and for `inspect`. */
+/** The formats of two small state files beside the log, for the node that keeps them (server/) and for `inspect`. */
 import { crc32 } from 'node:zlib';
 import * as z from 'zod';
 
 /** Names the client ports that this node has reached. */
 export const WATCHED_PORTS_FILE = 'watched.json';
-/** The revoked certificates, once a peer has told of one that the node's own files lacked. */
+/** The revoked certificates. Written once a peer reports a revocation that the node's own files lack. */
 export const REVOKED_FILE = 'revoked.json';
-/** Empty. It exists once the node has executed a large write. */
+/** An empty marker file, which exists once the node has executed a large write. */
 export const LARGE_WRITES_FILE = 'large-writes';
 /** Who granted the leases of the newest snapshot. */
 export const LEASE_GRANTORS_FILE = 'lease-grantors';
 export const QUARANTINE_FILE = 'quarantine.json';
-/** A newer copy of the note of the others' disks. It is not synced, so it may be damaged. */
+/** A newer copy of the record of the other members' disks. It is not synced, so it may be damaged. */
 export const LATEST_DISKS_FILE = 'known-disks.latest';
 /** The running checksums of the slots before the newest snapshot. */
 export const CHECKSUMS_FILE = 'checksums';
@@ -23,7 +23,7 @@ export const DIVERGED_PEERS_FILE = 'differs-from';
 const knownDiskSchema = z.object({
   /** The incarnation that the member had when it first connected. */
   incarnation: z.string(),
-  /** A lower bound on the number of records in its log. */
+  /** A lower bound on the number of records in the member's log. */
   syncedUpTo: z.number().int().min(0),
 });
 export type KnownDisk = z.infer<typeof knownDiskSchema>;
@@ -36,7 +36,7 @@ export function encodeKnownDisks(disks: DisksByMember): Buffer {
   return Buffer.from(`${JSON.stringify({ disks, crc: crc32(JSON.stringify(disks)) })}\n`);
 }
 
-/** Throws when it is damaged. */
+/** Throws if the text is damaged. */
 export function parseKnownDisks(text: string): DisksByMember {
   const { disks, crc } = knownDisksSchema.parse(JSON.parse(text));
   if (crc32(JSON.stringify(disks)) !== crc) throw new Error('its checksum does not match');
@@ -77,7 +77,7 @@ export function encodeQuarantine(quarantine: Quarantine): Buffer {
   return Buffer.from(`${JSON.stringify(quarantine)}\n`);
 }
 
-/** Throws when it is damaged. */
+/** Throws if the text is damaged. */
 export function parseQuarantine(text: string): Quarantine {
   return quarantineSchema.parse(JSON.parse(text));
 }

@@ -82,7 +82,7 @@ export class SegmentReader {
   }
 }
 
-/** The header at `at`, if it is that of the accepted record that the index refers to. */
+/** The header at `at`, if it belongs to the accepted record that the index refers to. */
 export function acceptedHeaderAt(
   frame: ByteView,
   at: number,

@@ -4,7 +4,7 @@
  *
  *   header    "SYNODSNP", format u32, length u32 of what follows the CRC, CRC-32 u32 of both parts of the header;
  *             slot u64, cluster id and configuration, each u32 length and bytes
- *   chunks    length u32, CRC-32 u32 seeded with the chunk's index, bytes: the machine's stream in pieces of 64 KiB
+ *   chunks    length u32, CRC-32 u32 seeded with the chunk's index, bytes: the machine's stream in chunks of 64 KiB
  *   trailer   zero u32, CRC-32 u32 of the rest, length of the machine's stream u64, its SHA-256
  */
 import { createHash, type Hash } from 'node:crypto';
@@ -35,7 +35,7 @@ const MAX_HEADER_BYTES = 1024 * 1024;
 export interface SnapshotHeader {
   readonly clusterId: string;
   readonly slot: Slot;
-  /** As the runtime gave it. */
+  /** The encoded configuration, as the runtime supplied it. */
   readonly configuration: Uint8Array;
 }
 
@@ -136,7 +136,7 @@ export class SnapshotEncoder {
 export interface ReadOptions {
   /** A chunk is valid only until the next is requested. */
   readonly reusesMemory?: boolean;
-  /** Leaves the content to the reader, which checks the CRC that ends the machine's stream. */
+  /** Skips checking the content, because the reader checks the CRC that ends the machine's stream. */
   readonly skipsContent?: boolean;
   /** For a file that still grows: resolves when it has this many bytes, or will get no more. */
   readonly arrived?: (bytes: number) => Promise<void>;
@@ -181,7 +181,7 @@ export async function* readSnapshotFile(
   }
 }
 
-/** Reads the file in large pieces, the next one while the last is worked on. */
+/** Reads the file in large blocks, and prefetches the next block while the current block is processed. */
 class ReadAhead {
   readonly #handle: FileHandle;
   readonly #options: ReadOptions;
@@ -198,7 +198,7 @@ class ReadAhead {
   async at(offset: number): Promise<Buffer> {
     const { start, bytes, isLast } = this.#chunk;
     if (offset + CHUNK_ROOM > start + bytes.length && !isLast) {
-      // Chunks that are not full do not end where a piece does.
+      // After a partly filled chunk, chunk boundaries no longer match those of the prefetched blocks.
       if (this.#next.start !== offset) this.#next = this.#read(offset);
       const fresh = await this.#next.bytes;
       this.#chunk = { start: offset, bytes: fresh, isLast: fresh.length < PART_BYTES };
@@ -222,7 +222,7 @@ class ReadAhead {
   }
 }
 
-/** Reads all of it. Throws DataDamagedError. */
+/** Reads the whole file. Throws DataDamagedError. */
 export async function verifySnapshotFile(path: string): Promise<SnapshotInfo> {
   const stream = readSnapshotFile(path, { reusesMemory: true });
   for (;;) {

@@ -1,4 +1,4 @@
-/** A snapshot on its way from a peer, in a file that outlives a restart, so that the fetch resumes where it stopped. */
+/** A snapshot that is being fetched from a peer. Its file survives a restart, so the fetch resumes where it stopped. */
 import { type FileHandle, open, rm } from 'node:fs/promises';
 import type { Slot } from '../shared/contract/cluster/ballot.ts';
 import { DataDamagedError, isNoSpace, SnapshotFailedError } from './errors.ts';
@@ -104,14 +104,14 @@ export class IncomingSnapshot {
     return true;
   }
 
-  /** Verifies and builds what is here, and the rest as it arrives. The result is for `finish`. */
+  /** Verifies the snapshot and builds from it while its bytes arrive. Pass the result to `finish`. */
   follow<T>(build: BuildFromSnapshot<T>): Promise<BuiltSnapshot<T>> {
     const arrived = async (bytes: number) => {
       while (this.#offset < bytes && !this.isComplete && !this.#isClosed) await this.#change.promise;
       if (this.#isClosed) throw new Error('the transfer has ended');
     };
     const building = buildFromSnapshotFile(this.#partial, build, { arrived });
-    // Nobody awaits it if the transfer is interrupted.
+    // Nobody awaits the build if the transfer is interrupted.
     building.catch(() => undefined);
     return building;
   }
@@ -169,7 +169,7 @@ export class IncomingSnapshot {
     return this.#givenUpBecause === null ? 'and is fetched again later' : `because ${this.#givenUpBecause}`;
   }
 
-  /** Closes the partial file and keeps it for the next attempt, unless a sync has failed: the system tells that only once. */
+  /** Closes the partial file and keeps it for a retry, unless a sync has failed: the kernel reports that only once. */
   async close(): Promise<void> {
     await this.#end();
     await this.#syncing.catch(() => rm(this.#partial, { force: true }));

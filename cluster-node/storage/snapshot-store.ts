@@ -35,7 +35,7 @@ const TEMPORARY = 'writing.tmp';
 const DEFAULT_BYTES_PER_SECOND = 64 * 1024 * 1024;
 /** At most this many unsynced bytes stay in the page cache. */
 const SYNC_EVERY_BYTES = 4 * 1024 * 1024;
-/** A snapshot in a hurry occupies the event loop for this long at a time. */
+/** An urgent snapshot occupies the event loop for this long at a time. */
 const HURRIED_STEP_MS = 4;
 /** Size limit of one read for a peer. */
 export const MAX_READ_BYTES = 1024 * 1024;
@@ -52,13 +52,13 @@ export interface SnapshotStoreOptions {
 }
 
 export interface SnapshotToWrite extends Omit<SnapshotHeader, 'clusterId'> {
-  /** The machine's stream; abandoned if writing fails. Each chunk is requested in a separate turn of the event loop. */
+  /** The machine's stream; abandoned if writing fails. One chunk is requested per event loop iteration. */
   readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
   /** Delays the start by the time that writing this many bytes would take; 0 by default. */
   readonly afterBytes?: number;
   /** Gives up at once unless this many bytes fit beside the log, so that repeated attempts do not fill the disk. */
   readonly neededBytes?: number;
-  /** Once this aborts, the delay and the rate limit end, and several chunks share a turn of the event loop. */
+  /** Once this aborts, the delay and the rate limit end, and several chunks share an event loop iteration. */
   readonly hurry?: AbortSignal;
   /** Aborts the attempt. */
   readonly signal?: AbortSignal | undefined;
@@ -67,7 +67,7 @@ export interface SnapshotToWrite extends Omit<SnapshotHeader, 'clusterId'> {
 /** The snapshot that a restart can begin from. */
 export interface LatestSnapshot {
   readonly snapshot: SnapshotInfo | null;
-  /** Newer ones that fail their check; they are kept until a new one is written. */
+  /** Newer snapshots that fail their check; they are kept until a new snapshot is written. */
   readonly damaged: readonly DataDamagedError[];
 }
 
@@ -84,7 +84,7 @@ export async function openSnapshotStore(options: SnapshotStoreOptions): Promise<
   await mkdir(folder, { recursive: true, mode: 0o700 });
   await rm(join(folder, TEMPORARY), { force: true });
   await syncFolder(options.dataDir);
-  // A killed process may have renamed a snapshot without syncing the name, and this one may trim the log up to it.
+  // A killed process may have renamed a snapshot without syncing the name, and this process may trim the log up to it.
   await syncFolder(folder);
   return new SnapshotStore(folder, options);
 }
@@ -223,7 +223,7 @@ export class SnapshotStore {
     }
   }
 
-  /** For sending to a peer; null when there is none at this slot, or it is damaged. */
+  /** Opens a snapshot to send to a peer; null if this slot has no intact snapshot. */
   async openForReading(slot: Slot): Promise<SnapshotReader | null> {
     const slots = await this.slots();
     const checked = slots.includes(slot) ? await this.#check(slot) : null;
@@ -279,7 +279,7 @@ export class SnapshotStore {
     await dropIncoming(this.#folder);
   }
 
-  /** Makes a fetched snapshot one of this node's; see IncomingSnapshot.finish. */
+  /** Adds a fetched snapshot to this node's snapshots; see IncomingSnapshot.finish. */
   async accept<T>(incoming: IncomingSnapshot, building: Promise<BuiltSnapshot<T>>): Promise<BuiltSnapshot<T>> {
     const finished = await incoming.finish(building).finally(() => {
       if (this.#incoming === incoming) this.#incoming = null;
@@ -341,7 +341,7 @@ export class SnapshotStore {
     return this.#checked.get(slot) ?? this.checkAgain(slot);
   }
 
-  /** Reads the whole file. A damaged one is given to no peer from then on. Throws the system's errors. */
+  /** Verifies the whole file. A damaged snapshot is no longer sent to peers. Throws the system's errors. */
   async checkAgain(slot: Slot): Promise<SnapshotInfo | DataDamagedError> {
     const path = this.pathOf(slot);
     const checked = await verifySnapshotFile(path)
@@ -359,10 +359,7 @@ export class SnapshotStore {
     throw new DataDamagedError(`${path} holds slot ${info.slot} of the cluster ${info.clusterId}`);
   }
 
-  /**
-   * Removes damaged snapshots, all but the newest two intact ones, and partly fetched ones that are not newer than this
-   * one.
-   */
+  /** Keeps the newest two intact snapshots and partial fetches newer than `info`, and removes the rest. */
   async #keep(info: SnapshotInfo): Promise<void> {
     this.#checked.set(info.slot, info);
     const incoming = this.#incoming;

@@ -39,7 +39,7 @@ import { checkIdentity, readSuperblock, STORAGE_FORMAT, type Superblock, writeSu
 
 export interface StorageOptions {
   readonly dataDir: string;
-  /** The note that this node has run, outside `dataDir`. */
+  /** The file that records that this node has run, outside `dataDir`. */
   readonly firstStartPath: string;
   readonly identity: Pick<Superblock, 'clusterId' | 'nodeId' | 'memberSlot'>;
   readonly events: LogEvents;
@@ -95,7 +95,7 @@ export class Storage {
   readonly #index: RecoveredLog['index'];
   #baseSlot: Slot;
   #votedUpTo: number;
-  /** Sequences of the core: its last vote, and what was durable when `votedUpTo` last grew. */
+  /** The core's sequence numbers of its last vote, and of the last durable record when `votedUpTo` last grew. */
   #lastVote = 0;
   #counted = 0;
 
@@ -149,8 +149,8 @@ export class Storage {
   }
 
   /**
-   * Like `syncedUpTo`, but it grows only with a promise or an acceptance. Nothing rests on the other records, so a disk
-   * that loses only those has broken no word.
+   * Like `syncedUpTo`, but it grows only with a promise or an acceptance. Nothing depends on the other records, so a
+   * disk that loses only those has broken no promise.
    */
   get votedUpTo(): number {
     const { durableUpTo, syncedUpTo } = this.#driver.planner;
@@ -201,15 +201,15 @@ export class Storage {
 
   /**
    * Writes everything appended as soon as the disk is free. If `isAwaited` is false, `onDurable` may be delayed until
-   * the next `attend`, which saves a turn of the event loop.
+   * the next `attend`, which saves an event loop iteration.
    */
   flush(isAwaited = true): void {
     this.#driver.flush(isAwaited);
   }
 
   /**
-   * Call this when the event loop turns anyway. Completed writes are reported before this turn ends, and pending ones
-   * as soon as they complete.
+   * Call this when the event loop is awake anyway. Completed writes are reported before this iteration ends, and
+   * pending writes as soon as they complete.
    */
   attend(): void {
     this.#driver.attend();
@@ -293,7 +293,7 @@ async function openIdentity(
   if (firstStart !== null) checkFirstStart(firstStart, dataDir, found);
   if (found !== null) {
     if (firstStart !== null) return found;
-    // The first start was interrupted before the note, and perhaps before the superblock's name was durable.
+    // The first start ended before its record was written, and perhaps before the superblock's name was durable.
     await syncFolder(dataDir);
     await writeFirstStart(firstStartPath, found);
     return found;

@@ -1,6 +1,7 @@
 /**
- * A note in the data folder that the cluster went on without this data, in a later generation (contract/cluster/generation.ts).
- * A node never starts with such a folder. The data stays, because it may hold writes that the later generation lacks.
+ * A marker file that records that the cluster continued without this data, in a later generation
+ * (contract/cluster/generation.ts). A node never starts with such a folder. The data stays, because it may hold writes
+ * that the later generation lacks.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -19,22 +20,22 @@ export class SupersededError extends Error {
   }
 }
 
-/** Durable when it resolves. */
+/** The marker file is durable when this resolves. */
 export function markSuperseded(dataDir: string, generationId: string): Promise<void> {
   return writeFileDurably(join(dataDir, SUPERSEDED_FILE), Buffer.from(`${generationId}\n`));
 }
 
-/** Throws SupersededError if the folder has the note of a later generation than `own`. */
+/** Throws SupersededError if the folder has the marker of a later generation than `own`. */
 export async function refuseSuperseded(dataDir: string, own: string): Promise<void> {
   const text = await readFile(join(dataDir, SUPERSEDED_FILE), 'utf8').catch((error: NodeJS.ErrnoException) => {
-    // What else is wrong with the folder is found and explained when it is opened.
+    // Other problems with the folder are detected and reported when it is opened.
     if (['ENOENT', 'ENOTDIR', 'EACCES'].includes(error.code ?? '')) return null;
     throw error;
   });
   checkSupersededMarker(text, own);
 }
 
-/** Likewise for the text of the note. null: there is none. */
+/** Like `refuseSuperseded`, given the text of the marker file. null: the file does not exist. */
 export function checkSupersededMarker(text: string | null, own: string): void {
   if (text !== null && isLaterGeneration(text.trim(), own)) throw new SupersededError(text.trim());
 }

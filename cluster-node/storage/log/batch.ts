@@ -15,7 +15,7 @@ export type LocatedVote = Vote & EntryLocation;
 interface BatchStart {
   readonly memory: Uint8Array;
   readonly segment: number;
-  /** Where its first record goes. */
+  /** The offset of the batch's first record. */
   readonly offset: number;
   readonly firstNumber: number;
   readonly life: number;
@@ -32,7 +32,7 @@ export class WriteBatch {
   /** Sequence number of the last record in the batch, whatever its encoding; 0 when there is none. */
   lastSequence = 0;
   recordCount = 0;
-  /** The trimming state recorded in its head. */
+  /** The trimming state recorded in the batch's head. */
   baseSlot: Slot = 0;
   firstSegment = 0;
   readonly #start: BatchStart;

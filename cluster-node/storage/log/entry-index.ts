@@ -10,7 +10,7 @@ import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 const CHUNK_SLOTS = 4096;
 
 export interface EntryLocation {
-  /** From 1. */
+  /** Segments are numbered from 1. */
   readonly segment: number;
   /** Byte offset of the record in the segment; never 0, which is the segment's header. */
   readonly offset: number;

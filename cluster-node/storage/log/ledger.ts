@@ -17,7 +17,7 @@ import type { FoundRecord } from './segment-scan.ts';
 /** Missing records that no head has explained yet. */
 interface Missing {
   readonly ranges: { readonly from: number; readonly upTo: number }[];
-  /** The decided slot when the first of them was written. */
+  /** The decided slot when the first of these records was written. */
   readonly decidedUpTo: Slot;
   /** For each slot that was accepted since then, the number of its last intact record. */
   readonly acceptedSince: Map<Slot, number>;
@@ -45,7 +45,7 @@ export class LogLedger {
     return this.#missing?.ranges[0]?.from ?? null;
   }
 
-  /** Records of decided slots say nothing certain after a missing record that may have changed a slot's value. */
+  /** A decided record cannot be trusted after a missing record, which may have changed a slot's value. */
   get knownDecidedUpTo(): Slot {
     return Math.max(this.baseSlot, this.#missing?.decidedUpTo ?? this.index.decidedUpTo);
   }

@@ -72,7 +72,7 @@ export class LogUnderTest {
     this.#acknowledge();
   }
 
-  /** Writes everything down and vouches for it, as at a clean stop. */
+  /** Flushes all records and calls `vouch`, as a clean stop does. */
   stop(): void {
     this.run();
     while (this.planner.needsVouching) {

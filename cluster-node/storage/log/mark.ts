@@ -2,7 +2,7 @@
  * The mark records, in a separate file, how far the log was on disk. Without it a log that lost its end (a segment cut
  * short, zeroed or deleted) looks like one that never was longer, and the node would vote against its promises.
  *
- * Two slots are written in turn, one block each, so that a write torn by a crash leaves the previous mark.
+ * Two slots are written alternately, one block each, so that a write torn by a crash leaves the previous mark.
  *
  *   0 "SYNODMRK" · 8 record number u64 · 16 CRC-32 of bytes 0..15, seeded with the log's salt, u32
  */

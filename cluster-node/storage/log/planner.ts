@@ -181,7 +181,7 @@ export class LogPlanner {
     this.#side.push({ kind: 'write', lane: 'side', file: SYNC_MARK_FILE, offset: slot * SYNC_MARK_SLOT_BYTES, bytes });
   }
 
-  /** A new file that says `upTo` has replaced the mark. Later numbers may have gone to the old one, so they are due again. */
+  /** A new sync mark file records `upTo`. Later updates may have gone to the old file, so they are written again. */
   onMarkReplaced(upTo: number): void {
     this.#invariants.onMark(upTo);
     this.#mark = { ...this.#mark, upTo };

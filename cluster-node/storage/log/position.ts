@@ -13,7 +13,7 @@ export interface LogSizes {
 
 export interface LogSegment {
   readonly segment: number;
-  /** Highest slot of an accepted record in it; 0 when it has none. */
+  /** The highest slot of an accepted record in the segment; 0 if there is none. */
   acceptedUpTo: Slot;
 }
 

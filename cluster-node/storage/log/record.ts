@@ -94,7 +94,7 @@ export function putHeader(frame: ByteView, at: number, { header, salt }: { heade
   view.setUint32(at + CRC_AT, checksum(frame.bytes, { start: at, end: at + CRC_AT, seed: salt }), true);
 }
 
-/** The header at `at`, wherever it may belong; null when there is no intact one. */
+/** Reads the header at `at`, even if it belongs elsewhere; null if there is no intact header. */
 export function readRecordHeader(frame: ByteView, at: number, salt: number): RecordHeader | null {
   const { bytes, view } = frame;
   if (at + RECORD_HEADER_BYTES > bytes.length || view.getUint32(at, true) !== MAGIC) return null;

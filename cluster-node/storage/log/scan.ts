@@ -7,9 +7,9 @@
  * forgotten is the log *amnesiac*: the node must not vote from it again (Alagappan et al., Protocol-Aware Recovery,
  * FAST'18).
  *
- * The limit: in the last write, a torn record cannot be told from bit rot. If the disk damages just the last write
- * before a crash, before a head or the mark has followed it (200 ms), it is taken for a torn tail. A crash alone does
- * not do that; a crash and a lying disk within that moment can.
+ * The limit: in the last write, a torn record cannot be distinguished from bit rot. If the disk damages just the last
+ * write before a crash, before a head or the mark has followed it (200 ms), it is taken for a torn tail. A crash alone
+ * does not do that; a crash and a lying disk within that interval can.
  */
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { PaxosEntry, FaultySlot } from '../../shared/contract/cluster/peer.ts';
@@ -41,12 +41,12 @@ export interface RecoveryOptions {
 export interface RecoveredLog {
   readonly promised: Ballot;
   readonly decidedUpTo: Slot;
-  /** Like `decidedUpTo`, but not lowered by faulty slots. Every value of `index` up to it is the chosen one. */
+  /** Like `decidedUpTo`, but not lowered by faulty slots. All values in `index` up to this slot are chosen. */
   readonly knownDecidedUpTo: Slot;
   /** The highest accepted entry of every slot above `decidedUpTo` that is on disk, ascending. */
   readonly accepted: readonly PaxosEntry[];
   readonly faulty: readonly FaultySlot[];
-  /** Everything up to it is in a snapshot. */
+  /** Everything up to this slot is in a snapshot. */
   readonly baseSlot: Slot;
   readonly damages: readonly LogDamage[];
   /** Why this node must not vote from this log; null if it may. If it is set, the other fields may lack votes. */
@@ -108,7 +108,7 @@ function firstSegmentOf(segments: readonly number[], files: LogFiles, salt: numb
 export class LogScan {
   readonly #options: RecoveryOptions;
   readonly #ledger: LogLedger;
-  /** Everything found from the first item on that is not yet known to have been synced. */
+  /** The items found so far, starting at the first item that is not yet known to have been synced. */
   #pending: { readonly found: ScanItem; readonly number: number }[] = [];
   #nextNumber = 1;
   #life = 1;
@@ -130,7 +130,7 @@ export class LogScan {
     this.#lastScanned = firstSegment - 1;
   }
 
-  /** What the segments so far hold. */
+  /** The index and the damage of the segments scanned so far. */
   get found(): Pick<RecoveredLog, 'index' | 'damages'> {
     return this.#ledger;
   }

@@ -26,7 +26,7 @@ interface Seal {
 }
 
 export interface SealedSegments {
-  /** The segments from this one up to the seal's were skipped. */
+  /** The first skipped segment. All segments from here up to the seal's segment were skipped. */
   readonly firstSegment: number;
   readonly seal: Seal;
   readonly options: RecoveryOptions;
@@ -90,7 +90,7 @@ export function* checkSealedSegments(
 ): Generator<number | null, RecoveredLog['damages'], Uint8Array | null> {
   const scan = new LogScan(options, firstSegment);
   for (let segment = firstSegment; segment <= seal.segment; segment++) {
-    // The seal says what lost records before it were, so that no earlier value of their slots is used.
+    // The seal identifies the lost records before it, so that outdated values of their slots are not used.
     const bytes = segment === seal.segment ? seal.bytes : yield segment;
     if (bytes !== null) for (const _ of scan.add(segment, bytes)) yield null;
   }

@@ -25,7 +25,7 @@ export interface FoundRecord {
   readonly header: RecordHeader;
   /** False if the header is intact but the payload fails its check. */
   readonly isWhole: boolean;
-  /** The head, when this record is an undamaged one. */
+  /** The decoded head, if this record is an intact head. */
   readonly head: HeadRecord | null;
   readonly endOffset: number;
 }
