@@ -1,10 +1,10 @@
 /**
- * `synod-node`: everything that runs on a host, in one program. `run` is the node; `agent` serves one SSH session; `supervise`
- * keeps a node running where no service manager does; `pause` stops a node for a while; `inspect` reads a data folder, and `salvage`
- * does so for a recovery; `replay` executes pieces of the log on a backup, and `history` answers reads from them;
- * `backup` takes, copies or reads a scheduled backup; `maintenance` takes or releases the host's turn;
- * `drives` reads SMART; `send` writes backups to a folder for a node in a sandbox;
- * `version` prints the release. Each command loads only its own part, because a host runs several of these processes.
+ * `synod-node`: everything that runs on a host, in one program. `run` is the node; `agent` serves one SSH session;
+ * `supervise` keeps a node running where no service manager does; `pause` stops a node for a while; `inspect` reads a
+ * data folder, and `salvage` does so for a recovery; `replay` executes archived segments on a backup, and `history`
+ * answers reads from them; `backup` takes, copies or reads a scheduled backup; `maintenance` takes or releases the
+ * host's maintenance lock; `drives` reads SMART; `send` writes backups to a folder for a node in a sandbox; `version`
+ * prints the release. Each command loads only its own part, because a host runs several of these processes.
  */
 import { parseArgs } from 'node:util';
 import { nodeExitCodes } from '../shared/contract/common/exit-codes.ts';

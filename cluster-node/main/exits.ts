@@ -1,4 +1,4 @@
-/** Which exit an error leads to. After a passing error the service manager starts the node again and again; after a final one it stays down. */
+/** Maps errors to exits. After a transient error the node is restarted; after a permanent error it stays down. */
 import { AdminSocketError } from '../server/api/admin.ts';
 import type { InvariantError } from '../shared/basics/invariant.ts';
 import { type NodeExitCode, nodeExitCodes } from '../shared/contract/common/exit-codes.ts';
@@ -74,7 +74,7 @@ export function exitForDiskError(dataDir: string, error: unknown): ExitStatus {
   };
 }
 
-/** null: the error is not one that says nothing against the data. */
+/** The exit for a transient error, which casts no doubt on the data; null for any other error. */
 function passingExit(dataDir: string, error: unknown): ExitStatus | null {
   if (isNoSpace(error))
     return {

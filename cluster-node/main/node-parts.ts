@@ -1,4 +1,4 @@
-/** What the start hands to the running node. */
+/** The components that startup passes to the running node. */
 import type { Logger } from 'pino';
 import type { CrashHistory } from '../monitoring/recorder/crash-history.ts';
 import type { AdminServer } from '../server/api/admin.ts';

@@ -56,7 +56,7 @@ import { residentBytes } from '../server/process/resident-bytes.ts';
 
 const HANDOVER_ON_STOP_MS = 1000;
 const CLIENT_GRACE_MS = 500;
-/** Time to tell clients that are still connected after the grace period that this node stops. */
+/** The time allowed to notify clients that are still connected after the grace period of the shutdown. */
 const LAST_WORD_MS = 100;
 /** A service manager waits ten seconds for a node to stop. */
 const REWRITE_ON_STOP_MS = 6000;
@@ -104,7 +104,8 @@ export class SynodNode {
     const { loaded, recovered, membership, eventLog, alarms } = parts;
     const { config, self } = loaded;
     this.#parts = parts;
-    // The parts below give inputs to the core's loop, which is built after them because it carries out its effects with them.
+    // The components below submit inputs to the core's loop. The loop is built after them, because it needs them to
+    // execute effects.
     const submit = (input: CoreInput) => this.#loop.submit(input);
     this.#memory = new MemoryMonitor({
       quotaBytes: config.quotaBytes,
@@ -183,7 +184,7 @@ export class SynodNode {
       ticker: this.#ticker,
       onLagging: (member, fromSlot) => snapshotRequests.onLagging(member, fromSlot),
       onApplied: (slot) => this.#port.onApplied(slot),
-      // If the file was cut short, ending would lose the only copy, which is in memory.
+      // If the file was truncated, exiting would lose the only copy, which is in memory.
       onEntryDamaged: (damage) => void this.#files.recheck().then((wasLost) => wasLost || parts.onEntryDamaged(damage)),
     });
     this.#files = new DataFileGuard({

@@ -21,7 +21,7 @@ import { VERSION } from '../shared/basics/version.ts';
 import { type SystemError, systemErrorOf } from '../shared/contract/common/system-error.ts';
 import type { FatalLogLine } from '../programs/supervisor/fatal-line.ts';
 
-/** The real election and the clients that have waited come first. */
+/** The warm-up is delayed so that the real election and waiting clients go first. */
 const REHEARSE_AFTER_MS = 1500;
 
 /** Resolves with the exit code once the node has stopped on request. When the node cannot continue, this ends the process itself. */
@@ -30,7 +30,7 @@ export async function runNode(configPath: string): Promise<number> {
   setNativeCrc32(crc32);
   tuneHeap();
   const logger = createLogger();
-  // Node would print these as plain text. Experimental calls are no news: the runtime is shipped with the program.
+  // Node.js would print warnings as plain text. Experimental APIs need no warning: the runtime ships with Synod.
   process.removeAllListeners('warning').on('warning', (err) => {
     if (err.name !== 'ExperimentalWarning') logger.warn({ err }, 'runtime warning');
   });

@@ -1,4 +1,4 @@
-/** Gives the scheduled backups what they need of a running node. */
+/** Connects the scheduled backups to a running node. */
 import { waitUntilApplied } from '../server/api/settled.ts';
 import type { ClientPort } from '../server/clients/client-port.ts';
 import type { ServingGate } from '../server/clients/serving-gate.ts';
@@ -22,7 +22,7 @@ interface Running {
   readonly filter: LinkFilter;
 }
 
-/** null: the cluster takes none. */
+/** null: the cluster takes no scheduled backups. */
 export function startBackups(parts: NodeParts, running: Running): NodeBackups | null {
   const { port, loop, filter, links } = running;
   const { membership, loaded } = parts;

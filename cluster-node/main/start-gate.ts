@@ -1,4 +1,4 @@
-/** Connects the comparison with the other nodes to the calls of clients, through the gate that says whether to serve them. */
+/** Builds the gate that decides whether to serve clients, based on comparing this node's state with its peers'. */
 import type { NodeParts } from './node-parts.ts';
 import type { ClientPort } from '../server/clients/client-port.ts';
 import { PendingCalls } from '../server/clients/pending.ts';

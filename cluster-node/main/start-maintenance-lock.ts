@@ -1,4 +1,4 @@
-/** Gives the turn for maintenance what it needs of a running node. */
+/** Connects the maintenance lock to a running node. */
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

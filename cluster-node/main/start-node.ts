@@ -50,7 +50,7 @@ import { markSuperseded, refuseSuperseded, SupersededError } from '../storage/su
 import type { SystemError } from '../shared/contract/common/system-error.ts';
 
 const FETCH_AGAIN_MS = 1000;
-/** The election, the clients that have waited and the fetch of a peer's snapshot come first. */
+/** The check is delayed so that the election, waiting clients and a snapshot fetch go first. */
 const CHECK_AFTER_MS = 3000;
 /** Until the node has its ticker, a timer runs the periodic work. */
 const STARTING_TICK_MS = 250;
@@ -261,12 +261,12 @@ async function prepare(
     performance.now(),
   );
   const onStateDiverged = (reason: string, trustedUpTo: Slot) => {
-    // Without the note the next start rebuilds the state all the same, but trusts more of what is on this disk.
+    // If the record cannot be written, the next start still rebuilds the state, but trusts more of this disk.
     const end = () => hooks.onStateDiverged(reason);
     void enterQuarantine(dataDir, { reason, trustedUpTo }).then(end, end);
   };
   const onSuperseded = (generationId: string) => {
-    // Without the note the node can be started again, and then stands down when it next meets that peer.
+    // If the marker cannot be written, the node can be restarted, and stops again when it next meets that peer.
     const end = () => hooks.onSuperseded(new SupersededError(generationId));
     void markSuperseded(dataDir, generationId).then(end, end);
   };

@@ -1,4 +1,4 @@
-/** Gives fair sharing the peers and the disk of a running node. */
+/** Connects fair sharing between clients to the peers and the disk of a running node. */
 import { dirname, join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import type { FairSharing } from '../server/api/fair-sharing.ts';
