@@ -1,4 +1,4 @@
-/** The alerts that a node knows. It opens one when a problem has lasted, and ends it when no node has seen it for a while. */
+/** A node's alerts. An alert opens when a problem persists, and ends when no node has seen the problem for a while. */
 import { isOutage } from '../../shared/contract/common/conditions.ts';
 import type { AlertSilence } from '../../shared/contract/services/alert-settings.ts';
 import { conditionNames, healthConditions } from '../../shared/judgement/judge.ts';
@@ -23,7 +23,7 @@ import { MAX_REPORT_TEXT_LENGTH } from './report.ts';
 
 const POLLS = 10;
 
-/** `nowMs` is monotonic, and leaves out time in which the node stood still. */
+/** `nowMs` is monotonic, and excludes time in which the node was stalled. */
 export interface ClockTimes {
   readonly nowMs: number;
   readonly unixMs: number;
@@ -35,28 +35,28 @@ export interface AlertTableInput extends ClockTimes {
   readonly self: number;
   readonly afterMs: number;
   readonly receivers: readonly string[];
-  /** Those in force now. */
+  /** The silences that are active now. */
   readonly silences: readonly AlertSilence[];
 }
 
-/** An alert that comes back within this time is a relapse. Each one triples the quiet time that ends a warning. */
+/** An alert that recurs within this time is a relapse. Each relapse triples the quiet time that ends a warning. */
 const RELAPSE_MS = 3_600_000;
 const MAX_QUIET_MS = 900_000;
-/** An alert is kept so long after its end, to correct a node that was away. */
+/** An ended alert is kept for this long, to update a node that was unreachable. */
 const KEPT_MS = 7 * 86_400_000;
 const MAX_ALERTS = 128;
 
 export class AlertTable {
   readonly #alerts = new Map<string, Alert>();
-  /** When each alert was last seen by any node, as far as this one has heard. */
+  /** When each alert was last seen by any node, as far as this node knows. */
   readonly #sighted = new Map<string, ClockTimes>();
-  /** Problems without an open alert. `lead`: the looks that found it, minus those that did not. */
+  /** Problems without an open alert. `lead`: the polls that found the problem, minus those that did not. */
   readonly #suspected = new Map<string, { readonly since: ClockTimes; lead: number }>();
   readonly #recurrences = new RecurrenceTracker<LocatedProblem>();
   readonly #outage = new PrevailingOutage();
   #seen: ReadonlySet<string> = new Set();
 
-  /** `kept`: from an earlier run. Those that are open count as seen until the first look. */
+  /** `kept`: the alerts of an earlier run. Open alerts count as seen until the first poll. */
   constructor(kept: readonly Alert[]) {
     for (const alert of kept) this.#alerts.set(alert.key, alert);
   }
@@ -65,7 +65,7 @@ export class AlertTable {
     return [...this.#alerts.values()].sort(compareByUrgency);
   }
 
-  /** Whether this node saw the problem itself at its last look. */
+  /** Whether this node saw the problem itself at its last poll. */
   sees({ key }: Alert): boolean {
     return this.#seen.has(key);
   }
@@ -84,7 +84,7 @@ export class AlertTable {
     const present = new Set(input.findings.found.map(suspectOf));
     for (const [key, suspicion] of this.#suspected)
       if (!present.has(key) && --suspicion.lead < 0) this.#suspected.delete(key);
-    // The margin comes last, because it is reported with the node that is missing.
+    // Reduced fault tolerance comes last, because it is reported together with the missing node.
     const inOrder = [...found].toSorted(
       ([, a], [, b]) => Number(a.kind === 'noMargin') - Number(b.kind === 'noMargin'),
     );
@@ -96,7 +96,7 @@ export class AlertTable {
     this.#seen = new Set(found.keys());
     for (const alert of this.#alerts.values()) {
       if (alert.endedAtUnixMs !== null) continue;
-      // An alert stays open for a while after its problem. A silence that ends in that time has still covered it.
+      // An alert outlasts its problem for a while. A silence that expires in that time still covers the alert.
       const audience = found.has(alert.key) && !isSilenced(alert, input.silences) ? input.receivers : alert.audience;
       const endedAtUnixMs = found.has(alert.key) ? null : this.#endOf(alert, input);
       this.#alerts.set(alert.key, { ...alert, audience: [...audience], endedAtUnixMs });
@@ -144,7 +144,7 @@ export class AlertTable {
   #see(key: string, trouble: LocatedProblem, input: AlertTableInput): void {
     const known = this.#alerts.get(key);
     if (known?.endedAtUnixMs === null && known.recurredAtUnixMs === undefined) {
-      // An outage that ends with an election is remembered for its lost quorum.
+      // An outage that ends with an election is still recorded as a lost quorum.
       const wasWorse =
         (!isOutage(trouble) || trouble.condition === 'noLeader') &&
         conditionNames.indexOf(known.finding ?? known.condition) < conditionNames.indexOf(trouble.condition);
@@ -153,7 +153,7 @@ export class AlertTable {
       // A node that keeps crashing is also silent after each crash.
       const keepsWords =
         trouble.condition !== 'nodeCrashing' && (wasWorse || isNewcomer || known.finding === 'nodeCrashing');
-      // Receivers know it by the kind of its condition, so that stays.
+      // Receivers identify an alert by the kind of its condition, so the condition is kept.
       const kept = key === ownKeyOf(trouble) ? {} : { condition: known.condition };
       this.#sight(keepsWords ? known : { ...known, ...wordsOf(trouble), ...kept }, input);
       this.#suspected.delete(suspectOf(trouble));
@@ -163,16 +163,16 @@ export class AlertTable {
     const lastedMs = isOutage(trouble) ? Math.min(trouble.hasLastedMs ?? 0, input.afterMs / 2) : 0;
     const since = { nowMs: input.nowMs - lastedMs, unixMs: input.unixMs - lastedMs };
     const suspicion = this.#suspected.get(suspectOf(trouble)) ?? { since, lead: 0 };
-    // Time in which the problem was there must not keep it suspected for long after it is gone.
+    // Cap the count, so that a long problem does not stay suspected long after it has ended.
     suspicion.lead = Math.min(suspicion.lead + 1, 4);
     this.#suspected.set(suspectOf(trouble), suspicion);
     if (!this.#isRipe(trouble, input.nowMs - suspicion.since.nowMs, input.afterMs)) return;
     this.#suspected.delete(suspectOf(trouble));
-    // A lasting spell is news, also while an alert about short ones is open.
+    // A sustained episode gets its own alert, even while an alert about short episodes is open.
     this.#open(trouble, suspicion.since.unixMs, input);
   }
 
-  /** Returns whether an alert stands for it. */
+  /** Returns whether an alert covers the recurring problem. */
   #seeRecurring(
     key: string,
     { trouble, beganMsAgo, seenMsAgo }: ProblemRecurrence<LocatedProblem>,
@@ -180,7 +180,7 @@ export class AlertTable {
   ): boolean {
     const known = this.#alerts.get(key);
     const isOpen = known?.endedAtUnixMs === null;
-    // A spell that is still there may become a lasting one, with an alert of its own.
+    // An ongoing episode may still become sustained, and then gets its own alert.
     const hasJustEnded = seenMsAgo > 0 && seenMsAgo <= MAX_OBSERVATION_MS;
     if (isOpen ? known.recurredAtUnixMs === undefined || key !== ownKeyOf(trouble) : !hasJustEnded) return false;
     const alert = isOpen ? known : this.#open(trouble, input.unixMs - beganMsAgo, input);
@@ -227,16 +227,16 @@ export class AlertTable {
     return lastedMs >= reportAfterMs({ condition }, afterMs);
   }
 
-  /** null: it stays open. */
+  /** null: the alert stays open. */
   #endOf(alert: Alert, { findings, afterMs, ...now }: AlertTableInput): number | null {
     const sighted = this.#sighted.get(alert.key);
-    // A warning that has come true is not over.
+    // A warning does not end while its problem has escalated to a worse level.
     const isWorse = this.#seen.has(alert.key.replace(/warn$/, 'bad'));
     if (sighted === undefined || isWorse || findings.isUnknown({ ...alert, kind: alertConditionOf(alert).kind })) {
       this.#sighted.set(alert.key, timesOf(now));
       return null;
     }
-    // An outage that is held open would swallow the next one.
+    // Keeping an outage's alert open would hide the next outage.
     const relapses = isOutage(alertConditionOf(alert)) || alert.recurredAtUnixMs !== undefined ? 0 : alert.relapses;
     const quietMs = Math.max(afterMs, Math.min(afterMs * 3 ** relapses, MAX_QUIET_MS));
     return now.nowMs - sighted.nowMs >= quietMs
@@ -261,7 +261,7 @@ function ownKeyOf({ key, level }: LocatedProblem): string {
   return `${key}/${level}`;
 }
 
-/** The kinds of outages count towards one wait. */
+/** All kinds of outage share one waiting period. */
 function suspectOf(trouble: LocatedProblem): string {
   return isOutage(trouble) ? 'outage' : ownKeyOf(trouble);
 }
@@ -284,17 +284,17 @@ function wordsOf({ condition, title, past, text, where, nodeIds, cause, advice }
   };
 }
 
-/** An outage may change its condition and its nodes from look to look. Its alert names the one that prevails, not a flicker. */
+/** An outage's condition and nodes may change between polls. Its alert names those that prevail. */
 class PrevailingOutage {
-  /** The newest first. undefined: that look found no outage. */
+  /** Newest first. undefined: that poll found no outage. */
   #seen: readonly (LocatedProblem | undefined)[] = [];
 
-  /** This node has seen the outage for long enough to know what prevails. */
+  /** This node has seen the outage for long enough to know which condition prevails. */
   get isSettled(): boolean {
     return this.#seen.filter(Boolean).length > POLLS / 2;
   }
 
-  /** Returns what a look has found, with its outage replaced by the prevailing one. */
+  /** Returns a poll's problems, with its outage replaced by the prevailing outage. */
   take(found: readonly LocatedProblem[]): LocatedProblem[] {
     const outage = found.find(isOutage);
     this.#seen = [outage, ...this.#seen].slice(0, POLLS);

@@ -1,4 +1,4 @@
-/** The thread that judges and sends a node's alerts. Whatever a receiver or a library does here, the node goes on. */
+/** The thread that evaluates and sends a node's alerts. It isolates the node from faulty receivers and libraries. */
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -37,7 +37,7 @@ export class AlertThread {
   /** Keyed by the test's id and the receiver. */
   readonly #tests = new Map<string, Map<string, Promise<AlertTest>>>();
 
-  // A disk that hangs holds one write.
+  // One write at a time, so that writes do not pile up on a hanging disk.
   readonly keep = singleFlight(async () => {
     const { version, text } = this.#alerter.kept;
     if (version === this.#keptVersion) return;
@@ -87,7 +87,7 @@ export class AlertThread {
     const vitals = { ...nodeVitalsOf(glance, this.#data.electionTimeoutMs), lastCrash };
     const gossip = this.#alerter.poll({ monotonicMs, unixMs: Date.now(), vitals, members });
     this.#post({ kind: 'looked', gossip, status: this.#alerter.status, unheard: this.#alerter.unheard });
-    // On a full disk alerts go on from memory, and the next look tries again.
+    // On a full disk alerts continue from memory, and the next poll tries again.
     this.keep().catch(() => undefined);
   }
 

@@ -1,6 +1,6 @@
 /**
- * An alert is the latest occurrence of one problem, with what each receiver was told of it. Nodes pass their alerts to
- * each other and merge them. So any node can send what is due, and none repeats what another has sent.
+ * An alert is the latest occurrence of one problem, with its delivery state for each receiver. Nodes pass their alerts
+ * to each other and merge them. So any node can send what is due, and none repeats what another has sent.
  */
 import * as z from 'zod';
 import type { AlertSilence } from '../../shared/contract/services/alert-settings.ts';
@@ -10,7 +10,7 @@ import { incidentKindOf } from '../../shared/judgement/health-problem.ts';
 const deliveredSchema = z.object({
   round: z.number().int(),
   of: z.enum(['beginning', 'end']),
-  /** The later one wins. It is above the one that it replaces, whatever the clocks say. */
+  /** The later record wins a merge. Its time exceeds the replaced record's time, even if clocks disagree. */
   atUnixMs: z.number(),
 });
 
@@ -22,7 +22,7 @@ export const alertSchema = z.object({
   /** Grows while any node sees the problem. Unlike a time, this needs no clocks that agree. */
   sightings: z.number().int(),
   condition: z.enum(conditionNames.filter((name) => healthConditions[name].incident !== undefined)),
-  /** The row that was found. It differs from `condition` where earlier releases have no such row. */
+  /** The condition that was detected. It differs from `condition` if earlier releases do not know it. */
   finding: z.enum(conditionNames).optional().catch(undefined),
   /** The main finding behind an outage. */
   cause: z.enum(conditionNames).optional().catch(undefined),
@@ -33,21 +33,21 @@ export const alertSchema = z.object({
   text: z.string(),
   where: z.string(),
   nodeIds: z.array(z.string()),
-  /** The member that opened it, on whose clock it began. */
+  /** The member that opened the alert, and whose clock gave the start time. */
   openedBy: z.number().int(),
   sinceUnixMs: z.number(),
   endedAtUnixMs: z.number().nullable(),
-  /** How often it came back soon after it had ended. */
+  /** How often the alert recurred soon after it had ended. */
   relapses: z.number().int(),
-  /** When the first earlier occurrence began that some receiver has never heard of. */
+  /** The start of the earliest past occurrence that was never delivered to some receiver. */
   missedSinceUnixMs: z.number().nullable(),
-  /** It was no outage: the other nodes served clients all the time. */
+  /** There was no outage: a node was cut off, and the other nodes served clients throughout. */
   wasCutOff: z.boolean(),
-  /** When it was last seen, if it was opened because short spells added up. */
+  /** When the problem was last seen, if the alert was opened for repeated short episodes. */
   recurredAtUnixMs: z.number().optional(),
-  /** The receivers that should hear of it, because it was seen while they existed and no silence covered it. */
+  /** The receivers to notify: those that existed while the problem was seen and not silenced. */
   audience: z.array(z.string()),
-  /** Keyed by receiver. */
+  /** The delivery state, keyed by receiver. */
   told: z.record(z.string(), deliveredSchema),
 });
 export type Alert = z.infer<typeof alertSchema>;
@@ -56,7 +56,7 @@ export function deliveryStateFor({ told }: Alert, receiver: string): Alert['told
   return Object.hasOwn(told, receiver) ? told[receiver] : undefined;
 }
 
-/** The result is the same in either order, apart from words. */
+/** The order of the arguments affects only the texts of the result. */
 export function mergeAlerts(one: Alert, other: Alert): Alert {
   const told = { ...one.told };
   for (const [receiver, theirs] of Object.entries(other.told))
@@ -75,7 +75,7 @@ export function mergeAlerts(one: Alert, other: Alert): Alert {
   };
 }
 
-/** What the receiver has yet to be told. `missed`: it has ended, and the receiver has never heard of it. */
+/** The notification that is due for the receiver. `missed`: the alert ended before it was ever delivered. */
 export function pendingNotification(alert: Alert, receiver: string): 'beginning' | 'end' | 'missed' | null {
   const delivered = deliveryStateFor(alert, receiver);
   const isKnown = delivered?.round === alert.round;
@@ -90,7 +90,7 @@ export function isSilenced({ nodeIds }: Pick<Alert, 'nodeIds'>, silences: readon
   return covers(undefined) || (nodeIds.length > 0 && nodeIds.every(covers));
 }
 
-/** Those that are open first, and among them the worst. */
+/** Sorts open alerts first, and the most severe first among them. */
 export function compareByUrgency(a: Alert, b: Alert): number {
   const rank = ({ condition }: Alert) => conditionNames.indexOf(condition);
   return Number(a.endedAtUnixMs !== null) - Number(b.endedAtUnixMs !== null) || rank(a) - rank(b);

@@ -1,7 +1,7 @@
 /**
  * The alerts of one node, without clock or network. Each node judges the cluster from the reports that it hears, and
- * passes on its own report and its alerts. Nodes send in the order of their member slots: one sends only what those
- * before it have not got through. None of this needs a leader or a quorum.
+ * passes on its own report and its alerts. Nodes send in the order of their member slots: a node sends only what
+ * earlier nodes have failed to deliver. None of this needs a leader or a quorum.
  */
 import * as z from 'zod';
 import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
@@ -27,7 +27,7 @@ export interface AlerterInput {
   readonly members: readonly NamedMember[];
 }
 
-/** An alert of a later release is left out. */
+/** Drops an alert that cannot be parsed because it comes from a later release. */
 const alertsSchema = z.array(alertSchema.nullable().catch(null)).transform((all) => all.filter((one) => one !== null));
 const gossipSchema = z.object({ report: vitalsReportSchema, alerts: alertsSchema });
 
@@ -35,9 +35,9 @@ export type ReportChannel = 'peerLink' | 'clientPort';
 
 const FRESH_MS = 5000;
 const FETCHED_FRESH_MS = 3000;
-/** A longer time between two looks is time in which the node stood still. */
+/** A longer gap between two polls counts as a stall of the node. */
 const MAX_STEP_MS = 2000;
-/** Escaped once more, it still fits the frame between nodes. */
+/** Small enough to fit into a peer frame after it is escaped a second time. */
 const GOSSIP_BYTES = 30_000;
 
 export class Alerter {
@@ -82,7 +82,7 @@ export class Alerter {
     const { report, alerts } = tryParseJson(gossipSchema, gossip) ?? {};
     if (report === undefined || alerts === undefined || this.#checkedAtMs === null) return;
     this.#heard.set(from, { report, atMs: this.#now.nowMs, way });
-    // Earlier releases say this whenever they have a leader, also one that commits nothing.
+    // Earlier releases report this whenever they have a leader, even a leader that commits nothing.
     if (report.ledForMs > 0 && !this.#isOutUnderLeader)
       this.#board.retractOutage(this.#options.self, this.#now.unixMs - report.ledForMs, this.#now);
     this.#board.merge(alerts, this.#now);
@@ -95,7 +95,7 @@ export class Alerter {
     const passedMs = monotonicMs - (this.#checkedAtMs ?? monotonicMs);
     const nowMs = this.#now.nowMs + Math.min(passedMs, MAX_STEP_MS);
     this.#checkedAtMs = monotonicMs;
-    // A node that stood still is no witness of that time.
+    // A node that was stalled cannot confirm that clients were served meanwhile.
     if (passedMs > MAX_STEP_MS) this.#led = null;
     this.#now = { nowMs, unixMs };
     if (vitals.inMaintenance !== undefined) this.#inMaintenanceAtMs.set(vitals.inMaintenance, nowMs);
@@ -121,7 +121,7 @@ export class Alerter {
     const others = members.map(({ memberSlot }) => memberSlot).filter((slot) => slot !== self);
     this.unheard = this.isServed ? [] : others.filter((slot) => !vitals.hears.includes(slot));
     const priority = { ...this.#now, afterMs, silences: this.#silences(), isServed: this.isServed };
-    // This node has the reports and the alerts of the others by then.
+    // After `FRESH_MS`, this node has received the other nodes' reports and alerts.
     const blackout = this.isServed && nowMs >= FRESH_MS ? blackoutIn({ cluster, members, reports }) : null;
     this.#board.take({ ...priority, findings, blackout, self, receivers: receivers.map(({ name }) => name) });
     if (vitals.hears.length === 0) this.#aloneAtMs = nowMs;
@@ -129,10 +129,10 @@ export class Alerter {
     // A node that has just started or rejoined, or has missed a change of the settings, may know less than the others.
     const isBehind =
       hasRejoined || nowMs < Math.min(afterMs, FRESH_MS) || peers.some(([, { revision }]) => revision > this.#revision);
-    // Nodes that serve do not fetch the report of one that is cut off, so it goes last.
+    // Serving nodes do not fetch the report of a node that is cut off, so that node sends last.
     const isLast = findings.isServed && !this.isServed && peers.some(([slot]) => !vitals.hears.includes(slot));
     const before = peers.filter(([slot, { revision }]) => (slot < self || isLast) && revision === this.#revision);
-    // Nodes that are heard only through others get the alerts too, and take their turns.
+    // Nodes that are heard only through others get the alerts too, and are part of the sending order.
     const beyond = new Set(
       peers.flatMap(([, { hears }]) =>
         hears.filter((slot) => slot < self && !reports.has(slot) && !vitals.hears.includes(slot)),
@@ -201,7 +201,7 @@ export class Alerter {
     return [...set, ...maintained.map(([nodeId]) => ({ nodeId, untilUnixMs: Infinity }))];
   }
 
-  /** An election does not count. */
+  /** How long clients have been served. An election does not count as an interruption. */
   #ledForMs(isServed: boolean, afterMs: number): number {
     const { nowMs } = this.#now;
     if (!isServed) return 0;
@@ -211,7 +211,7 @@ export class Alerter {
   }
 }
 
-/** Leaves out the least urgent alerts if they do not fit. null: not even the report does. */
+/** Leaves out the least urgent alerts if they do not fit. null: not even the report fits. */
 function gossipOf(report: VitalsReport, alerts: readonly Alert[]): string | null {
   const text = JSON.stringify({ report, alerts });
   if (Buffer.byteLength(text) <= GOSSIP_BYTES) return text;

@@ -28,7 +28,7 @@ export interface AlertDelivery {
   /** The URL, or the password for mail. */
   readonly secret: string | undefined;
   readonly token?: string | undefined;
-  /** Mail does not take it. */
+  /** Not used for mail. */
   readonly proxy?: ProxyWithLogin | undefined;
   readonly items: readonly AlertItem[];
   readonly sender: AlertSender;
@@ -36,12 +36,12 @@ export interface AlertDelivery {
 }
 
 const HTTP_WITHIN_MS = 30_000;
-/** Each step of a mail has its own limit. This one is for a server that answers byte by byte. */
+/** Each SMTP step has its own timeout. This overall limit is for a server that answers byte by byte. */
 const MAIL_WITHIN_MS = 1_800_000;
 /** Chat tools take about one message a second, and in a test all nodes send at once. */
 const RATE_LIMIT_WAITS_MS = 10_000;
 
-/** Resolves with why it failed, or null. */
+/** Resolves with the failure, or null on success. */
 export async function deliverAlerts(
   delivery: AlertDelivery,
   withinMs = delivery.receiver.kind === 'mail' ? MAIL_WITHIN_MS : HTTP_WITHIN_MS,
@@ -114,7 +114,7 @@ function contentFor(receiver: HttpReceiver, url: URL, { items, sender }: AlertDe
 
 async function statusOf(url: URL, request: OutboundRequest): Promise<number> {
   for (let waitedMs = 0; ; ) {
-    // The body may have no end.
+    // The response body may never end.
     const { statusCode = 0, headers } = (await outboundRequest(url, request)).destroy();
     const waitMs = Math.max(250, 1000 * (Number(headers['retry-after']) || 1));
     waitedMs += waitMs;

@@ -1,5 +1,5 @@
 /**
- * Brings one receiver up to date. There is no queue: each attempt sends what the alerts say is owed now, in one
+ * Brings one receiver up to date. There is no queue: each attempt sends all pending notifications, in one
  * message. So memory does not grow while the receiver is down.
  */
 import type { Receiver, AlertSilence } from '../../shared/contract/services/alert-settings.ts';
@@ -9,7 +9,7 @@ import type { AlertTable, ClockTimes } from './alert-table.ts';
 
 export interface AlertNotice {
   readonly alert: Alert;
-  /** `missed`: it has ended, and the receiver has never heard of it. */
+  /** `missed`: the alert ended before it was ever delivered to the receiver. */
   readonly of: 'beginning' | 'end' | 'missed';
 }
 
@@ -18,7 +18,7 @@ export interface SendFailure {
   readonly kind: 'undelivered' | 'partial';
   readonly cause: DeliveryFailureCause;
   readonly reason: string;
-  /** The recipients that the server has put off for now, as in greylisting. */
+  /** The recipients that the server has temporarily rejected, as in greylisting. */
   readonly deferred?: string[];
 }
 
@@ -26,10 +26,10 @@ export function sendFailure(cause: DeliveryFailureCause, reason: string): SendFa
   return { kind: 'undelivered', cause, reason };
 }
 
-/** Asked once the connection stands, with the time that it took. false: close it, send nothing, and fail. */
+/** Called once connected, with the time that connecting took. false: disconnect, send nothing, and fail. */
 export type MaySendCheck = (connectMs: number) => boolean;
 
-/** Resolves with why it failed, or null. Never rejects, and may take minutes. A heartbeat has no notices. */
+/** Resolves with the failure, or null. Never rejects, and may take minutes. A heartbeat has no notices. */
 export type SendAlerts = (
   receiver: Receiver,
   notices: readonly AlertNotice[],
@@ -37,26 +37,26 @@ export type SendAlerts = (
 ) => Promise<SendFailure | null>;
 
 export interface SenderPriority extends ClockTimes {
-  /** How many nodes go before this one. */
+  /** How many nodes precede this node in the sending order. */
   readonly rank: number;
-  /** Those of them that it hears all fail to reach the receiver. */
+  /** Every preceding node that this node hears is failing to reach the receiver. */
   readonly isFirst: boolean;
   /** Another node is waiting for this receiver's answer. */
   readonly isPeerSending: boolean;
   readonly isServed: boolean;
-  /** There are other members, and it has a report of none. */
+  /** There are other members, but this node has no report from any of them. */
   readonly isAlone: boolean;
   readonly afterMs: number;
   readonly silences: readonly AlertSilence[];
 }
 
-/** Each node leaves the one before it time for an attempt. */
+/** Each node waits long enough for the preceding node to make one attempt. */
 const PRIORITY_MS = SEND_TIMEOUT_MS + 4000;
 /** Time for the others to hear that a node has begun an attempt. */
 const ANNOUNCE_MS = 2500;
-/** A node that has failed goes after all that have not, or its long attempts would keep them out for ever. */
+/** A node whose delivery failed ranks after all others, or its long attempts would block them for ever. */
 const FAILED_RANKS = 9;
-/** Between heartbeats, and between the repetitions for Alertmanager. */
+/** The interval between heartbeats, and between repeated notifications to Alertmanager. */
 export const ALERT_REPEAT_MS = 60_000;
 const FIRST_RETRY_MS = 5000;
 /** A receiver may have taken a message that it did not confirm, so attempts become rare. */
@@ -64,7 +64,7 @@ const MAX_RETRY_MS = 300_000;
 const MAX_DEFERRED = 16;
 /** A connection that takes longer may have waited for the host's network. */
 const PROMPT_CONNECTION_MS = 500;
-/** Time for the links to the others to return too, and for their reports. */
+/** The time allowed for the peer links to recover too, and for the peers' reports to arrive. */
 const REJOIN_MS = 5000;
 
 interface Deferred {
@@ -77,7 +77,7 @@ export class AlertDispatcher {
   failure: Omit<AlertStatus['failures'][number], 'receiver'> | null = null;
   readonly #board: AlertTable;
   readonly #send: SendAlerts;
-  /** Since when each notice has been owed. */
+  /** Since when each notice has been pending. */
   #owedSinceMs = new Map<string, number>();
   /** The notices of the last attempt. */
   #tried: ReadonlySet<string> = new Set();
@@ -86,11 +86,11 @@ export class AlertDispatcher {
   #deferred: Deferred[] = [];
   #repeatAtMs = 0;
   #sendingSinceMs: number | null = null;
-  /** When a peer's attempt, or a slow one of this node, was last under way. */
+  /** When a peer's attempt, or a slow attempt of this node, was last in progress. */
   #busyAtMs = -Infinity;
   #keepsFailure = false;
   #hasFailedToConnect = false;
-  /** null: what is owed has not been held back. */
+  /** null: the pending notices have not been held back. */
   #heldUntilMs: number | null = null;
   #now: ClockTimes = { nowMs: 0, unixMs: 0 };
 
@@ -127,7 +127,7 @@ export class AlertDispatcher {
     if (isNews || priority.nowMs >= this.#retry.atMs) void this.#attempt(due, repeated, priority);
   }
 
-  /** For a message that is not tried again, such as a test. Its failure stays on show until one gets through. */
+  /** Records the outcome of a message without retries, such as a test. A failure shows until a delivery succeeds. */
   noteOutcome(failure: SendFailure | null, unixMs: number): void {
     this.#keepsFailure = failure !== null;
     this.#show(failure, unixMs);
@@ -139,19 +139,19 @@ export class AlertDispatcher {
     this.failure = failure && { sinceUnixMs, reason: failure.reason, cause: failure.cause };
   }
 
-  /** One node sends at a time. A long attempt outlasts the turns of all others, so they line up again after it. */
+  /** One node sends at a time. A long attempt outlasts all other nodes' delays, so those delays restart after it. */
   #yields({ nowMs, rank }: SenderPriority): boolean {
     const place = rank + (this.#retry.afterMs > 0 ? FAILED_RANKS : 0);
     return nowMs - this.#busyAtMs <= place * ANNOUNCE_MS;
   }
 
-  /** All that is owed, once it is this node's turn for any of it. */
+  /** All pending notices, once this node's delay has passed for any of them. */
   #due({ nowMs, unixMs, rank, afterMs, silences }: SenderPriority): AlertNotice[] {
     const { name, kind } = this.receiver;
     const notices = this.#board.alerts.flatMap((alert): AlertNotice[] => {
       const of = pendingNotification(alert, name);
       if (of === null || (of !== 'end' && isSilenced(alert, silences))) return [];
-      // Alertmanager tells nobody of an alert that ends before it has waited for others of its group.
+      // Alertmanager notifies nobody of an alert that ends during its group wait.
       const deliveredAtUnixMs = deliveryStateFor(alert, name)?.atUnixMs ?? 0;
       const isJustDelivered =
         deliveredAtUnixMs > (alert.endedAtUnixMs ?? 0) && Math.abs(unixMs - deliveredAtUnixMs) < ALERT_REPEAT_MS;
@@ -160,7 +160,7 @@ export class AlertDispatcher {
     const before = this.#owedSinceMs;
     this.#owedSinceMs = new Map(notices.map(nameOf).map((one) => [one, before.get(one) ?? nowMs]));
     const isRipe = (notice: AlertNotice) => {
-      // A node that was cut off may yet take back what this one has only heard of. Spells that add up are over by then.
+      // A cut-off node may yet retract an alert that this node has not seen itself. Recurring episodes are past.
       const isHearsay =
         notice.of === 'beginning' && notice.alert.recurredAtUnixMs === undefined && !this.#board.sees(notice.alert);
       // Alerts of one problem come at nearly the same time, and should share a message.
@@ -170,7 +170,7 @@ export class AlertDispatcher {
     return notices.some(isRipe) ? notices : [];
   }
 
-  /** Alertmanager forgets an alert that is not repeated. It takes the same alert from several nodes as one. */
+  /** Alertmanager forgets an alert that is not repeated. It deduplicates the same alert from several nodes. */
   #repeated({ isFirst }: SenderPriority): AlertNotice[] {
     const isDelivered = (alert: Alert) => deliveryStateFor(alert, this.receiver.name)?.of === 'beginning';
     return this.#board.alerts
@@ -198,7 +198,7 @@ export class AlertDispatcher {
     this.noteOutcome(failure, this.#now.unixMs);
   }
 
-  /** A lone node that reaches the receiver again may be the one that was cut off. So it first waits for the others, once. */
+  /** A lone node that reaches the receiver again may itself have been cut off, so it waits once for its peers. */
   async #sendOrHold(notices: readonly AlertNotice[], isAlone: boolean): Promise<SendFailure | 'held' | null> {
     const wasUnreachable = this.#hasFailedToConnect;
     let isHeld = false;

@@ -54,7 +54,7 @@ export class FallbackReportChannel {
     });
   }
 
-  /** Nodes of two generations must not take each other's word. */
+  /** Nodes of different generations must not accept each other's reports. */
   #senderLine(nodeId: string): string {
     return `${nodeId} ${this.#loaded.config.generation?.startedAtUnixMs ?? 0}\n`;
   }

@@ -1,4 +1,4 @@
-/** Makes evidence of what one node knows: its own report and those of the members that it reaches. */
+/** Derives findings from a node's own report and the reports of the members that it reaches. */
 
 import type { CapacitySettings } from '../../shared/contract/cluster/cluster-settings.ts';
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
@@ -31,15 +31,15 @@ export interface ClusterReports {
   };
   readonly self: number;
   readonly members: readonly NamedMember[];
-  /** The own one among them. Nodes of earlier releases send none. */
+  /** Includes this node's own report. Nodes of earlier releases send no reports. */
   readonly reports: ReadonlyMap<number, NodeVitals>;
-  /** This node's process has just stood still. */
+  /** This node's process has just been stalled. */
   readonly hasStoodStill: boolean;
   readonly atUnixMs: number;
 }
 
 export interface LocatedProblem extends HealthProblem {
-  /** The nodes that it is about. Empty: the whole cluster. */
+  /** The affected nodes. Empty: the whole cluster. */
   readonly nodeIds: readonly string[];
   /** Names and addresses of those nodes, or for an outage, who hears whom. */
   readonly where: string;
@@ -52,11 +52,11 @@ export interface AlertFindings {
   readonly found: readonly LocatedProblem[];
   /** Clients can write, at this node or at others. */
   readonly isServed: boolean;
-  /** Whether this node cannot tell now. Such an alert stays as it is. */
+  /** Whether this node cannot evaluate the alert now. Such an alert keeps its state. */
   readonly isUnknown: (alert: { readonly kind: IncidentKind; readonly nodeIds: readonly string[] }) => boolean;
 }
 
-/** Only a quorum can tell. */
+/** The kinds of incident that can be evaluated only with a quorum. */
 const underLeader: ReadonlySet<IncidentKind> = new Set(['nodeDown', 'noMargin', 'clientsImpaired']);
 /** A leader that has waited this long for a commit has not shown that an outage is over. */
 const UNPROVEN_MS = 1500;
@@ -66,7 +66,7 @@ export function alertFindingsOf(known: ClusterReports): AlertFindings {
   const verdict = judgeHealth(reportedEvidence(known));
   const { hasQuorum } = verdict.situation.quorum;
   const isStalled = verdict.findings[0]?.condition === 'notCommitting';
-  // Nodes that are missing belong to the outage, and what this node cannot see is nobody's trouble.
+  // Missing nodes are part of the outage, and state that this node cannot observe raises no alert.
   const findings = verdict.findings.filter(
     ({ condition }) =>
       (hasQuorum && !isStalled) || condition === 'nodeStalls' || healthConditions[condition].ifPlanned !== 'expected',
@@ -90,9 +90,9 @@ export function alertFindingsOf(known: ClusterReports): AlertFindings {
 }
 
 /**
- * This node is at fault for refusals with a majority of the voters, which all treat it alike. They are running and
- * report it, so it must not also report a lost quorum. If every node refuses every other, each of them reports that.
- * Where the refusal is mutual, the peers count as alike if they share a CA that this node lacks.
+ * Whether a majority of the voters refuse connections with this node for the same reason, and this node is at fault.
+ * Those voters report the problem, so this node must not also report a lost quorum. If all nodes refuse each other,
+ * each reports that. For mutual refusals, the reason counts as the same if the peers share a CA that this node lacks.
  */
 function isReportedByPeers(
   { situation: { voters, refusedLinks, quorum } }: HealthVerdict,
@@ -119,7 +119,7 @@ export function reportedEvidence({
     // A node knows hosts only by their nodes.
     const place = { memberSlot, nodeId, name, hostId: nodeId, hostName: address };
     if (!vitals) return { ...place, report: null, absence: 'unreachable', isDiskHanging: false };
-    // Reports are up to a second old and have no ballot, so one that names another leader is taken to be outdated.
+    // Reports are up to a second old and have no ballot, so a report that names another leader counts as outdated.
     const believedLeader = vitals.believedLeader && (reports.get(self)?.believedLeader || vitals.believedLeader);
     const { hears, alarms, serving = null, store, host } = vitals;
     const votes = !isStoppedByAlarm(alarms, 'votes');
@@ -192,7 +192,7 @@ function placed(trouble: HealthProblem, verdict: HealthVerdict, known: ClusterRe
     ? [...quorum.working, ...quorum.vouchedFor]
     : [self, ...(nodes.find(({ memberSlot }) => memberSlot === self)?.report?.hears ?? [])];
   const missing = members.filter(({ role, memberSlot }) => role === 'voter' && !present.includes(memberSlot));
-  // On bad paths, each sender misses other nodes.
+  // With bad network paths, each sending node sees a different set of nodes as missing.
   const hasBadPaths = verdict.findings.some(({ condition }) => condition in pathConditions);
   const namesMissing =
     missing.length > 0 && (trouble.kind === 'noMargin' || (trouble.condition === 'noQuorum' && !hasBadPaths));
@@ -241,7 +241,7 @@ function adviceIn(finding: HealthFinding, alike = [finding]): Alert['advice'] {
   return { cause: finding.diagnosis.name, text, runbook };
 }
 
-/** What a console shows beside an outage, and what has no alert of its own. */
+/** The findings that a console shows beside an outage, and that have no alert of their own. */
 function circumstancesIn({ findings }: HealthVerdict): string[] {
   const busy = findings.flatMap(({ condition, node }) => (condition === 'hostBusy' && node ? node.name : []));
   return [

@@ -16,11 +16,11 @@ const LOOKUP_MS = 1000;
 interface Mail {
   readonly id: string;
   readonly password: string | undefined;
-  /** Mails about one problem share it, so mailboxes and ticket systems keep them together. */
+  /** Mails about one problem share this ID, so mailboxes and ticket systems keep them together. */
   readonly thread?: string | undefined;
   readonly subject: string;
   readonly text: string;
-  /** What it throws ends the attempt before anything is sent. */
+  /** If this callback throws, the attempt ends before anything is sent. */
   readonly onConnected: () => void;
 }
 
@@ -102,7 +102,7 @@ export async function sendMail(receiver: MailReceiver, mail: Mail, signal: Abort
   }
 }
 
-/** The library would ask name servers by itself. A host without a way to the server soon leaves the mail to the next. */
+/** The library would query DNS itself. A host that cannot reach the server fails fast, so the next node can send. */
 async function connectTo({ host, port }: MailReceiver, signal: AbortSignal): Promise<Socket> {
   const socket = connect({ host, port, signal });
   const late = new OutboundError('unreachable', `no connection within ${formatDuration(SEND_TIMEOUT_MS)}`);
@@ -155,7 +155,7 @@ function composed({ from, to }: MailReceiver, { id, thread, subject, text }: Mai
   ].join('\r\n');
 }
 
-/** The host's name, with its domain if the resolver tells that soon. */
+/** The host's name, with its domain if the resolver answers quickly. */
 async function fullHostName(): Promise<string> {
   const name = hostname();
   if (name.includes('.')) return name;

@@ -1,4 +1,4 @@
-/** The words of alerts, and the bodies that carry them. Each says what, where, since when and what to do. */
+/** The texts of alerts, and their request bodies. Each text says what, where, since when and what to do. */
 import { createHash } from 'node:crypto';
 import { printable } from '../../shared/basics/printable.ts';
 import { type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
@@ -17,9 +17,9 @@ export interface AlertSender {
 /** One alert in a message. */
 export interface AlertItem {
   readonly isFiring: boolean;
-  /** The receiver has never heard of it, and it has ended. */
+  /** The alert ended before it was ever delivered to the receiver. */
   readonly isMissed: boolean;
-  /** The same from every node, and from the beginning to the end. */
+  /** The labels are the same on every node, and throughout the alert's lifetime. */
   readonly labels: Readonly<Record<string, string>>;
   readonly summary: string;
   readonly lines: readonly string[];
@@ -29,9 +29,9 @@ export interface AlertItem {
 
 const ZERO_WIDTH_SPACE = '\u200b';
 const DESKTOP = 'synod://console';
-/** Alertmanager ends an alert that was not repeated for so long. */
+/** Alertmanager ends an alert that was not repeated for this long. */
 const VALID_MS = 900_000;
-/** How Alertmanager writes that there is no time. */
+/** Alertmanager's value for an unset time. */
 const NO_TIME = '0001-01-01T00:00:00Z';
 
 /** Without a known cause, the advice is about the symptom. */
@@ -110,7 +110,7 @@ export function alertText(items: readonly AlertItem[], sender: AlertSender, left
   return [...paragraphs, `Sent by ${sender.node}. Console: ${linkOf(sender)}`].join('\n\n');
 }
 
-/** Clients choose names that reach alerts. This breaks what a chat tool would make a mention, a link or a new line of. */
+/** Alerts contain names that clients choose. This escapes what chat tools treat as a mention, link or line break. */
 export function escapeForChat(item: AlertItem): AlertItem {
   const inert = (text: string) =>
     text
@@ -122,7 +122,7 @@ export function escapeForChat(item: AlertItem): AlertItem {
   return { ...item, summary: inert(item.summary), lines: item.lines.map(inert) };
 }
 
-/** The same from every node, from the beginning to the end, and for each kind of outage, of which nodes may see different ones. */
+/** Stable across nodes, over the alert's lifetime, and across kinds of outage, since nodes may see different kinds. */
 export function alertFingerprint({ labels }: AlertItem): string {
   const identity = labels['severity'] === 'critical' ? { ...labels, alertname: 'SynodWritesStopped' } : labels;
   return createHash('sha256').update(JSON.stringify(identity)).digest('hex').slice(0, 16);
@@ -137,7 +137,7 @@ export function messageIdOf(items: readonly AlertItem[], receiver: string): stri
     .slice(0, 32);
 }
 
-/** For POST /api/v2/alerts. An alert that was missed fires, because Alertmanager tells nobody of a mere end. */
+/** For POST /api/v2/alerts. A missed alert is sent as firing: Alertmanager does not notify of a resolution alone. */
 export function alertmanagerBody(items: readonly AlertItem[], sender: AlertSender, unixMs: number) {
   return items.map((item) => ({
     ...commonOf(item, sender),

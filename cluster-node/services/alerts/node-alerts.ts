@@ -31,9 +31,9 @@ export interface NodeAlertsParts {
 
 const POLL_MS = 1000;
 const START_AGAIN_MS = 30_000;
-/** A thread that has not answered for this many looks is ended. Until then its messages pile up. */
+/** A thread that has not answered for this many polls is ended. Until then its messages pile up. */
 const MAX_UNANSWERED = 120;
-/** An older report is not handed out. */
+/** A report that is older than this many polls is not served. */
 const FRESH_POLLS = 3;
 const THREAD_LIMITS = { maxOldGenerationSizeMb: 64, maxYoungGenerationSizeMb: 4 };
 
@@ -42,7 +42,7 @@ export class NodeAlerts {
   status: AlertStatus | undefined;
   readonly #parts: NodeAlertsParts;
   readonly #tests = new Map<number, (results: AlertTest[]) => void>();
-  /** The last thing that the log says of each receiver. */
+  /** The last message that was logged about each receiver. */
   readonly #logged = new Map<string, string>();
   readonly #fallback: FallbackReportChannel;
   #gossip: string | null = null;

@@ -1,4 +1,4 @@
-/** What a node tells the others of itself, so that each of them can judge the whole cluster. */
+/** The report that a node sends to its peers, so that each node can evaluate the whole cluster. */
 import * as z from 'zod';
 import { pathProblemsSchema, peerRefusalSchema } from '../../shared/contract/cluster/link-problems.ts';
 import { alarmSchema } from '../../shared/contract/common/alarms.ts';
@@ -24,7 +24,7 @@ const vitalsSchema = z.object({
   pathFlaws: pathProblemsSchema,
   longSilent: z.array(z.number().int()).optional(),
   crashes: repeatedCrashesSchema.optional(),
-  /** When it was down, for a few minutes after a crash. */
+  /** The period in which the node was down. Reported for a few minutes after a crash. */
   lastCrash: z.object({ fromUnixMs: z.number(), toUnixMs: z.number() }).optional(),
   writePendingMs: z.number(),
   slowSyncMs: z.number().optional(),
@@ -37,19 +37,19 @@ const vitalsSchema = z.object({
   certificatesExpireAtUnixMs: z.number().optional(),
   growth: storageGrowthSchema.optional(),
   backups: backupReportSchema.optional(),
-  /** What is bad about its host. */
+  /** The serious problems of the node's host. */
   host: z.array(z.object({ level: z.literal('bad'), subject: z.string(), text: z.string(), nextStep: z.string() })),
 });
 export type NodeVitals = z.infer<typeof vitalsSchema>;
 
 export const vitalsReportSchema = vitalsSchema.extend({
-  /** The revision of its duties. */
+  /** The revision of the node's duties. */
   revision: z.number().int(),
-  /** How long it has seen clients served, apart from elections. */
+  /** How long the node has seen clients being served, ignoring elections. */
   ledForMs: z.number(),
-  /** Receivers that it does not reach. */
+  /** Receivers that the node cannot reach. */
   failing: z.array(z.string()),
-  /** Receivers whose answer to a message it is waiting for. */
+  /** Receivers whose response the node is waiting for. */
   sending: z.array(z.string()).optional(),
 });
 export type VitalsReport = z.infer<typeof vitalsReportSchema>;

@@ -50,7 +50,7 @@ export class Site {
     return this.#alerters.get(slot)!;
   }
 
-  /** The node begins again with what it has kept. */
+  /** Restarts the node from its saved state. */
   restart(self: number): void {
     const alerter = new Alerter({
       cluster: { clusterId: 'c-1', name: 'orders' },

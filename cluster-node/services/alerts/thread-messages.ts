@@ -1,4 +1,4 @@
-/** What a node and its thread for alerts say to each other. */
+/** The messages between a node and its alert thread. */
 import type { CapacitySettings } from '../../shared/contract/cluster/cluster-settings.ts';
 import type { AlertSettings } from '../../shared/contract/services/alert-settings.ts';
 import type { AlertStatus, AlertTest } from '../../shared/contract/services/alerts.ts';

@@ -14,7 +14,7 @@ export const webhookFormatters: Readonly<Record<WebhookFormat, Form>> = {
     content: textWithin(DISCORD_CHARACTERS, items, sender),
     allowed_mentions: { parse: [] },
   }),
-  // It refuses any field that it does not know.
+  // Google Chat refuses any field that it does not know.
   'google-chat': (items, sender) => ({ text: textWithin(CHAT_CHARACTERS, items, sender) }),
   // A workflow takes any body, and posts only the attached cards.
   teams: (items, sender) => ({
@@ -41,7 +41,7 @@ function textBlocks(paragraph: string) {
     .map((text, at) => ({ type: 'TextBlock', text, wrap: true, spacing: at === 0 ? 'medium' : 'none' }));
 }
 
-/** From the end, alerts first lose their details, and then are only counted. */
+/** Shortens the text, last alerts first: alerts lose their details, and then are replaced by a count. */
 function textWithin(characters: number, items: readonly AlertItem[], sender: AlertSender): string {
   const shown = items.map(escapeForChat);
   const text = () => alertText(shown, sender, items.length - shown.length);

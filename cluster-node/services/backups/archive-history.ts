@@ -1,6 +1,7 @@
 /**
- * Decides whether the destination holds this cluster's history (contract/services/histories.ts). The shipper, the sender of
- * backups and the verifier all ask here. A node stores nothing about it, because its disk may be returned to an earlier state.
+ * Decides whether the destination holds this cluster's history (contract/services/histories.ts). The archiver, the
+ * sender of backups and the verifier all ask here. A node stores nothing about it, because its disk may be returned to
+ * an earlier state.
  */
 import type { ArchiveExtent, BackupJobOf } from '../../shared/contract/services/backup-jobs.ts';
 import type { BackupMetadata } from '../../shared/contract/services/backups.ts';
@@ -36,7 +37,7 @@ export function logPointOfBackup({
   return { slot, revision, untilUnixMs: createdAtUnixMs, checksum, historyId: generationId };
 }
 
-/** A busy node forgets its checksums within seconds. This adds those of points that are known to be on its log. */
+/** A busy node forgets its checksums within seconds. This adds the checksums of points known to be in its log. */
 export function withKnownPoints(
   log: LocalLogChecksums,
   points: readonly (LogPoint | null | undefined)[],
@@ -45,7 +46,7 @@ export function withKnownPoints(
   return { appliedUpTo: log.appliedUpTo, checksumAt: (slot) => log.checksumAt(slot) ?? ofPoints(slot) ?? null };
 }
 
-/** Searches of one kind that fail in a row, before the file counts as damaged. */
+/** A file counts as damaged after this many consecutive failed searches of one kind. */
 const MAX_FAILED_SEARCHES = 3;
 
 /** A search that has skipped a file may name the wrong history, so it fails and is retried. But one bad file must not stop backups. */
@@ -79,7 +80,7 @@ async function hasForked(port: ArchiveHistoryPort, { points, abandoned }: Archiv
   return (await compareArchive(port, points)) === 'differs' || abandoned !== undefined;
 }
 
-/** Where this node may continue the archive. After a fork that is nowhere, until a backup has begun the new history. */
+/** The points at which this node may continue the archive; none after a fork, until a backup begins the new history. */
 export async function findArchiveResumePoints(port: ArchiveHistoryPort, sinceUnixMs: number): Promise<ArchiveEnds> {
   const archived = await port.find({ sinceUnixMs });
   if (await hasForked(port, archived)) return { backup: null, log: null };

@@ -27,15 +27,15 @@ import { backupsNewestFirst } from './retention.ts';
 import { isPermanentReadError, backupsWithMetadata, listValidBackups, type BackupStorage } from './store.ts';
 
 type Order = Omit<BackupJobOf<'findEnds'>, 'kind' | 'store'>;
-/** Takes the error of a file that is skipped. */
+/** Receives the error of a file that is skipped. */
 type OnError = (error: unknown) => void;
 
 /** Nodes of an earlier generation may still send backups too. */
 const NOTES_TRIED = 3;
-/** More than the last one, because nodes that were resumed from memory may have added segments before they noticed a fork. */
+/** Several points are compared: nodes resumed from memory may have added segments before they noticed a fork. */
 export const MAX_COMPARED_POINTS = 32;
 const MAX_SEARCHED_POINTS = 2000;
-/** A segment of an earlier release has its checksum only inside, so each of these costs a request. */
+/** Earlier releases store a segment's checksum only inside the file, so reading each checksum costs a request. */
 const MAX_READ_HEADS = 32;
 
 export function logPointOfSegment(segment: NamedSegment, checksum: number | undefined): LogPoint {
@@ -43,7 +43,7 @@ export function logPointOfSegment(segment: NamedSegment, checksum: number | unde
   return { slot, revision, untilUnixMs, checksum, historyId };
 }
 
-/** Lists only the pieces since that time or since the newest backup. Deletes what interrupted jobs have left among them. */
+/** Lists only segments since the given time or the newest backup. Deletes interrupted jobs' leftovers among them. */
 export async function findArchiveEnds(store: BackupStorage, order: Order): Promise<ArchiveExtent> {
   const { generationId, sinceUnixMs, sharedUpTo } = order;
   const { clusterId } = parseGenerationId(generationId);
@@ -75,7 +75,7 @@ export async function findArchiveEnds(store: BackupStorage, order: Order): Promi
     const checksum = checksums.get(segment.name) ?? (await checksumInside(store, segment.name, onError));
     if (checksum !== undefined) checksums.set(segment.name, checksum);
   }
-  // A new history's log begins where it left the old one.
+  // A new history's log begins where it left the old history.
   const start = fork?.shared ? { ...fork.shared, historyId: note?.generationId } : null;
   const points = [...backups.map(logPointOfBackup), ...compared.map(pointOf)];
   const [contradiction] = conflictingSegments(segments);
@@ -123,7 +123,7 @@ async function checksumInside(store: BackupStorage, name: string, onError: OnErr
   return reader.head?.checksum;
 }
 
-/** The cluster's intact notes, each in its history. */
+/** The intact metadata of the cluster's backups, each assigned to its history. */
 async function readNotes(
   store: BackupStorage,
   clusterId: string,
@@ -135,7 +135,7 @@ async function readNotes(
   return withHistoryIds({ backups, pieces: [] }).backups;
 }
 
-/** A note without a checksum is of an earlier release, which knows no histories. Only the other notes can place it. */
+/** Metadata without a checksum predates histories, so its history must be inferred from the other backups. */
 export async function withHistoryId(
   store: BackupStorage,
   note: BackupMetadata,
@@ -155,7 +155,7 @@ async function newestNoteOf(
   );
   for (const [age, { name }] of backupsNewestFirst(there, Date.now()).slice(0, NOTES_TRIED).entries()) {
     const note = await readBackupMetadata(store, name).catch((error: unknown) => {
-      // An older one may be in an archive.
+      // An older backup may be unreadable because it was moved to archival storage.
       if (age === 0 && !skipsUnreadable) throw error;
       onError(error);
     });

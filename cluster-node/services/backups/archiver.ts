@@ -1,7 +1,7 @@
 /**
- * Lets the chosen log follow the backups to their store. No node is in charge, and none keeps a note: each tells the others
- * how far the store has come, and the first in line sends the next piece from its own log. If nobody knows, it lists the
- * store. Two nodes that do not hear each other may both send, which does no harm.
+ * Archives the committed log to the backup destination. There is no coordinator and no local state file: each node
+ * reports the archive's progress to its peers, and the preferred node sends the next segment from its own log. If no
+ * node knows the progress, that node lists the destination. Two partitioned nodes may both send, which is harmless.
  */
 
 import { formatDuration } from '../../shared/contract/common/wording.ts';
@@ -26,36 +26,36 @@ import {
   nextArchiverStep,
 } from './archiving-plan.ts';
 
-/** Where a piece can end. Only the machine knows revision and checksum, and only for the slot that it is at. */
+/** A point where a segment can end. Only the machine knows revision and checksum, and only for its current slot. */
 export interface SegmentBoundary extends Omit<LogPoint, 'historyId'> {
   readonly checksum: number;
 }
 
-/** Everything outside the shipper. Calls reject with a reason for the operator. */
+/** The archiver's dependencies. Calls reject with a reason for the operator. */
 export interface ArchiverPort extends PeerLinks<ArchiverState> {
   readonly self: { readonly memberSlot: number; readonly name: string };
   nowUnixMs(): number;
-  /** `location` null: there is no store. null: the duties are not known. */
+  /** `location` null: there is no backup destination. null: the duties are not known. */
   duties(): { readonly revision: number; readonly location: string | null } | null;
   standing(): Pick<ArchiverState, 'leads' | 'isAble' | 'firstSlot' | 'sentUnixMs'> & { readonly appliedUpTo: number };
-  /** About how much of the log follows this slot. */
+  /** The approximate size of the log after this slot. */
   bytesAfter(slot: number): number;
-  /** Has every write that was acknowledged before the call. Rejects while this node's log is in doubt. */
+  /** Covers every write that was acknowledged before the call. Rejects while this node's log is in doubt. */
   cut(): Promise<SegmentBoundary>;
-  /** Finds only ends that this log may continue. Pieces before that time are of no interest. */
+  /** Finds only the archive ends that this log may continue. Ignores segments before `sinceUnixMs`. */
   list(sinceUnixMs: number, options?: { readonly isStopping: boolean }): Promise<ArchiveEnds>;
-  /** `isFirst`: it follows a backup, and not another piece. */
+  /** `isFirst`: the segment follows a backup, not another segment. */
   send(after: LogPoint, cut: SegmentBoundary, isFirst: boolean): Promise<void>;
   /** The log should be kept from this slot on. null: none of it is needed. */
   keepFrom(slot: number | null): void;
   onFailure(text: string): void;
 }
 
-/** A piece ends after this much of the log, whose records are larger than its own. */
+/** A segment ends after this many bytes of log. The segment is smaller, because its records are more compact. */
 const SEGMENT_BYTES = 64 * 2 ** 20;
-/** Far more than a node keeps. */
+/** This many segments cover far more log than a node keeps. */
 const MAX_CUTS = 64;
-/** A node that has failed stays at the end of the line for this long. */
+/** A node whose attempt has failed is least preferred for this long. */
 const FAILURE_KEPT_MS = 3_600_000;
 const TROUBLE_AFTER_MS = 120_000;
 
@@ -64,7 +64,7 @@ export class LogArchiver {
   readonly #peers: PeerStates<ArchiverState>;
   #revision = 0;
   #progress: ArchivingProgress | null = null;
-  /** Ascending. They divide what waits for the store into pieces. */
+  /** The boundaries that divide the unarchived log into segments, ascending. */
   #cuts: SegmentBoundary[] = [];
   #isCutting = false;
   #isBusy = false;
@@ -103,7 +103,7 @@ export class LogArchiver {
     }
     const situation = this.#situation();
     const { appliedUpTo } = port.standing();
-    // Where this node could go on. After a gap it keeps all that it can, for the backup that is on its way.
+    // Where this node could continue. After a gap it keeps as much log as it can, for the upcoming backup.
     const after = situation.progress && nextSegmentStart(situation.progress, situation.archivers.slice(0, 1));
     port.keepFrom((after?.slot ?? 0) + 1);
     this.#judge(situation);
@@ -114,8 +114,8 @@ export class LogArchiver {
   }
 
   /**
-   * Sends the log up to `cut` at once, whoever is first in line, because this node is about to stop and the others may be
-   * stopping too. `untilUnixMs` 0: no quorum has confirmed a time for the cut. Rejects with the reason.
+   * Sends the log up to `cut` at once, whichever node is preferred, because this node is about to stop and the others
+   * may be stopping too. `untilUnixMs` 0: no quorum has confirmed a time for the cut. Rejects with the reason.
    */
   async sendTail(cut: SegmentBoundary): Promise<void> {
     const location = this.#port.duties()?.location;
@@ -160,7 +160,7 @@ export class LogArchiver {
     return { archivers, progress: this.#progress, nowUnixMs: this.#port.nowUnixMs() };
   }
 
-  /** With earlier duties, this node might not encrypt, or send to a store that was given up. */
+  /** With outdated duties, this node might not encrypt, or might send to a former destination. */
   #knowsLatestDuties(): boolean {
     return !this.#peers.awaitsNewcomer && this.#peers.others.every(({ revision }) => revision <= this.#revision);
   }
@@ -209,7 +209,7 @@ export class LogArchiver {
 
   async #send(after: LogPoint): Promise<ArchivingProgress> {
     const before = this.#progress as ArchivingProgress;
-    // Also for a cut from earlier, this proves that the node's log is still the cluster's.
+    // Even when an earlier boundary is used, this proves that the node's log still matches the cluster's.
     const now = await this.#port.cut();
     const cut = this.#cuts.find(({ slot }) => slot > after.slot) ?? now;
     await this.#port.send(after, cut, after !== before.log);
@@ -218,7 +218,7 @@ export class LogArchiver {
     return { ...before, log: { ...cut, historyId: after.historyId }, misses };
   }
 
-  /** A trouble keeps its condition until it ends, so that one outage gives one alert. */
+  /** A problem keeps its condition until it ends, so that one outage gives one alert. */
   #judge({ archivers, progress, nowUnixMs }: ArchivingState): void {
     const { appliedUpTo, isAble } = this.#port.standing();
     const log = progress?.log ?? null;
@@ -228,7 +228,7 @@ export class LogArchiver {
     const failure = lastFailureOf(archivers);
     const hasFailed = failure !== null && failure.version >= (progress?.version ?? 0);
     const isStuck = progress !== null && nextSegmentStart(progress, archivers) === null;
-    // The first backup may take long, and has troubles of its own.
+    // The first backup may take long, and its problems are reported separately.
     const awaitsFirst = isStuck && log === null && !hasFailed;
     if (isInTime) this.#trouble = null;
     // Without a quorum nothing is written.

@@ -1,4 +1,4 @@
-/** What the log in the store needs next, and which node does it. Pure: each node computes it from what all have told. */
+/** Decides the next archiving step, and which node takes it. Pure: each node computes this from all nodes' reports. */
 import type {
   LogPoint,
   ArchivingProgress,
@@ -7,12 +7,12 @@ import type {
 } from '../../shared/contract/services/archiving.ts';
 import { followersFirst } from './peer-states.ts';
 
-/** Half of the minute that the store may be behind. The rest is for the transfer, and for another node to take over. */
+/** Half of the minute by which the archive may lag. The rest is for the transfer, and for another node to take over. */
 export const SEGMENT_INTERVAL_MS = 30_000;
-/** So often an idle cluster says that nothing was written, and any cluster checks that the store still has its files. */
+/** How often an idle cluster records that nothing was written, and any cluster checks that the archive still exists. */
 export const IDLE_SEGMENT_INTERVAL_MS = 600_000;
 const RETRY_MS = 10_000;
-/** Each attempt pauses its node for a moment. So while the store is away, the leader tries only this often. */
+/** Each attempt briefly pauses its node. So while the destination is unreachable, the leader tries only this often. */
 const LEADER_REST_MS = 300_000;
 const FIRST_BACKOFF_MS = 120_000;
 
@@ -30,13 +30,13 @@ export interface ArchivingState {
 /** Also true after the clock was set back. */
 const hasPassed = (ms: number, sinceUnixMs: number, nowUnixMs: number) => Math.abs(nowUnixMs - sinceUnixMs) >= ms;
 
-/** The latest point that the store can restore. */
+/** The latest point that can be restored from the backup destination. */
 export function latestRestorablePoint({ backup, log }: ArchiveEnds): LogPoint | null {
   if (backup === null || log === null) return backup;
   return (log.slot - backup.slot || log.untilUnixMs - backup.untilUnixMs) >= 0 ? log : backup;
 }
 
-/** Where the next piece begins: after the last one, or after a later backup if no node has that part. null: nowhere. */
+/** The next segment's start: the last segment's end, or a later backup if no node has that log. null: neither works. */
 export function nextSegmentStart({ backup, log }: ArchiveEnds, archivers: readonly ArchiverPeer[]): LogPoint | null {
   if (backup === null) return null;
   const holders = archivers.some(({ isAble }) => isAble) ? archivers.filter(({ isAble }) => isAble) : archivers;
@@ -44,7 +44,7 @@ export function nextSegmentStart({ backup, log }: ArchiveEnds, archivers: readon
   return [log, backup].find(isHeld) ?? null;
 }
 
-/** Followers go before the leader, which has more to do. Those that have failed go last, and take turns. */
+/** Followers are preferred to the leader, which is busier. Nodes whose attempts failed come last, in rotation. */
 export function preferredArchiver({ archivers, progress }: ArchivingState): ArchiverPeer | undefined {
   const from = progress && nextSegmentStart(progress, archivers);
   const placeOf = ({ failure, leads }: ArchiverPeer) => (failure ? failure.atUnixMs + (leads ? LEADER_REST_MS : 0) : 0);
@@ -63,7 +63,7 @@ export function lastFailureOf(archivers: readonly ArchiverPeer[]): ArchiverPeer[
 
 export type ArchiverStep = { readonly kind: 'list' } | { readonly kind: 'send'; readonly after: LogPoint };
 
-/** `fullAtSlot`: where this node has ended a piece because of its size. */
+/** `fullAtSlot`: where this node has ended a segment because of its size. */
 export function nextArchiverStep(
   situation: ArchivingState,
   own: { readonly memberSlot: number; readonly appliedUpTo: number; readonly fullAtSlot: number },
@@ -76,7 +76,7 @@ export function nextArchiverStep(
   if (progress === null) return { kind: 'list' };
   const { listed, version, misses } = progress;
   const after = nextSegmentStart(progress, archivers);
-  // A piece that has failed may have arrived all the same. A listing is also the cheaper way to find the store still away.
+  // A failed segment may still have arrived. A listing is also a cheaper test of whether the destination is back.
   const isInDoubt = archivers.some((one) => one.failure !== null && one.failure.version >= version);
   const isOutdated =
     sentUnixMsOf(archivers) > listed.sentUnixMs || hasPassed(IDLE_SEGMENT_INTERVAL_MS, listed.atUnixMs, nowUnixMs);
@@ -91,8 +91,8 @@ export function nextArchiverStep(
 }
 
 /**
- * The time up to which the backups are of no use to the log, if a new one should be taken now. If that does not help, for
- * example because the log outruns the store, the wait doubles each time.
+ * If a new backup is needed now, returns the time up to which no backup can be continued by the log. If new backups do
+ * not help, for example because the log grows faster than it is archived, the wait doubles each time.
  */
 export function backupWantedAfter({ archivers, progress, nowUnixMs }: ArchivingState): number | null {
   if (progress === null || progress.misses === 0 || nextSegmentStart(progress, archivers) !== null) return null;

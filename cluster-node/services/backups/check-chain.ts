@@ -100,7 +100,7 @@ async function checkLog(
     : { kind: 'intact', chain, points: points.slice(-MAX_COMPARED_POINTS), isJoined };
 }
 
-/** A segment that was sent twice has two receipts. Returns the one that matches. */
+/** A segment that was sent twice has two receipts. Returns the receipt that matches. */
 async function checkSegment(
   store: BackupStorage,
   { piece, receipts }: { piece: NamedSegment; receipts: readonly SegmentReceipt[] },

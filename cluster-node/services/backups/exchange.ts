@@ -1,6 +1,6 @@
 /**
  * How members ask each other about backups: a connection of its own to the peer port, with one line of JSON as the
- * question. The answer is the member's holding or the bytes of a backup, up to the end of the connection.
+ * request. The answer is the member's inventory or the bytes of a backup, up to the end of the connection.
  */
 import { once } from 'node:events';
 import { open } from 'node:fs/promises';
@@ -36,7 +36,7 @@ export async function* requestFromPeer(
   const socket = connectTls(tls, {
     host: peer.address,
     port: peer.peerPort,
-    // With these, a node of an earlier release finishes the handshake, and logs no refusal.
+    // With these protocols, a node of an earlier release finishes the handshake, and logs no refusal.
     ALPNProtocols: [BACKUPS_PROTOCOL, ...releaseAlpnOptions.ALPNProtocols],
     minVersion: 'TLSv1.3',
     checkServerIdentity: checkNodeIdentity(peer.nodeId),
@@ -89,7 +89,7 @@ export async function serveBackupRequest(
   }
 }
 
-/** Through one buffer, because fresh ones would make the node collect garbage. The receiver sets the pace. */
+/** Reuses one buffer, because new buffers would cause garbage collection. The receiver sets the pace. */
 async function sendFile(socket: TLSSocket, path: string): Promise<void> {
   const file = await open(path, 'r');
   try {

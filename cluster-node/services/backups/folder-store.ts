@@ -15,7 +15,7 @@ const UNFINISHED = /(\.json)?\.[0-9a-f]{8}\.part$/;
 const SETGID = 0o2000;
 const PERMISSIONS = 0o777;
 
-/** The name that an unfinished file would have got, without the ending of a note. */
+/** The final name of an unfinished file, without the suffix of a metadata file. */
 export function finishedNameOf(name: string): string {
   return name.replace(UNFINISHED, '');
 }
@@ -26,8 +26,8 @@ export function parsePartialBackupName(name: string): ReturnType<typeof readBack
 }
 
 /**
- * The files in a node's own folder that are of no use. A backup whose note is damaged, or of a later release, was read
- * back once and may be the last good one. It stays until a newer one is there.
+ * The files in a node's own folder that are of no use. A backup whose metadata is damaged, or of a later release, was
+ * read back once and may be the last good backup. It stays until a newer backup exists.
  */
 export function staleBackupFiles(
   names: readonly string[],
@@ -64,7 +64,7 @@ export class FolderStore implements BackupStorage {
   async namesIn(folder: string, range: NameRange = {}): Promise<string[]> {
     const names = await readdir(join(this.location, folder)).catch(async (error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT') throw error;
-      // A store that is missing is not an empty one.
+      // A missing destination must not be reported as empty.
       await access(this.location);
       return [];
     });
@@ -111,7 +111,7 @@ export class FolderStore implements BackupStorage {
     return rm(join(this.location, name), { force: true });
   }
 
-  /** For a piece. Many small ones would fill the disk unchecked. */
+  /** Prepares the folder for a segment. Checks free space, or many small segments would fill the disk. */
   async #prepare(folder: string, gid: number | null): Promise<void> {
     await this.#checkRoom();
     const { mode } = await stat(this.location);
@@ -122,7 +122,7 @@ export class FolderStore implements BackupStorage {
     }
     if (!(await lstat(folder)).isDirectory()) throw new Error(`${folder} is not a directory; move it away`);
     if (gid !== null) {
-      // Each time, because 0.4.0 may have left the directory to its owner alone.
+      // Set permissions every time, because 0.4.0 may have made the directory accessible to its owner only.
       await using directory = await open(folder, READ_ONLY);
       await shareWithGroup(directory, gid, mode & 0o770);
     }

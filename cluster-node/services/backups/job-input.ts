@@ -1,4 +1,4 @@
-/** What a job or the sender is given: a line, and the bytes after it. */
+/** The input of a job or of the sender: one line, followed by raw bytes. */
 import { FILE_END_MARKER, FileStreamReader, partHeader } from '../../shared/formats/file-stream.ts';
 import type { ByteChunks } from './store.ts';
 

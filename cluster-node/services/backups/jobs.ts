@@ -45,13 +45,13 @@ const STALLED_MS = 90_000;
 const NICENESS = 10;
 
 export async function runBackupJob(): Promise<number> {
-  // Every file is created with its own mode, and a directory with that of the destination.
+  // Every file is created with its own mode, and a directory with the destination's mode.
   process.umask(0);
   const onProgress = watchOver();
   try {
     const { line, rest } = await firstLine(process.stdin);
     const job = jobIn(line);
-    // The log must keep up also on a busy host, and its jobs are short.
+    // Archiving jobs keep their priority: they are short, and must keep up even on a busy host.
     if (!['sendPiece', 'findEnds', 'checkChain'].includes(job.kind)) lowerPriority();
     await carryOut(job, { input: rest, onProgress });
     return 0;
@@ -65,11 +65,11 @@ function lowerPriority(): void {
   try {
     setPriority(NICENESS);
   } catch {
-    // A node's unit forbids it.
+    // A node's systemd unit forbids changing the priority.
   }
 }
 
-/** Ends this process when its parent is gone or nothing moves. A signal does that even while a call hangs in NFS. */
+/** Kills this process when its parent is gone or progress stops. A signal works even while a call hangs in NFS. */
 function watchOver(): () => void {
   const parent = process.ppid;
   let idleMs = 0;
@@ -171,15 +171,15 @@ async function storeOf(store: DestinationWithLogin, onProgress: () => void, keep
   return new (await import('./s3-store.ts')).S3Store(store, { onProgress });
 }
 
-/** For example because its mount is missing. */
+/** The destination can end up on the log's disk, for example when its mount is missing. */
 async function isOnLogDisk({ kind, store, folder }: BackupJobOf<'send' | 'sendPiece'>): Promise<boolean> {
   if (store.kind !== 'folder') return false;
   const device = await deviceOf(store.path);
-  // Pieces come without end, so they must not fill the system's disk either.
+  // Segments keep accumulating, so they must not fill the system's disk either.
   return device === (await stat(folder)).dev || (kind === 'sendPiece' && device === (await stat('/')).dev);
 }
 
-/** Otherwise the pieces would go below a mount that has gone, and seem to be safe. */
+/** Without this check, segments would be written under the mount point of a missing mount, and seem to be safe. */
 async function refuseEmptied(path: string, { generationId }: ArchivedSegment): Promise<void> {
   await stat(join(path, segmentFolderOf(parseGenerationId(generationId).clusterId))).catch((cause: unknown) => {
     throw new Error(`the earlier archived segments are not in ${path}; check its mount`, { cause });
@@ -246,7 +246,7 @@ async function send({ folder, clusterId, notes, keep }: BackupJobOf<'send'>, sto
       await putBackup(store, note, new FolderStore(folder).read(note.name));
       sent.push(note);
     } catch (error) {
-      // An older one may be damaged here, and is tried again with the next backup.
+      // An older backup may be damaged here, and is tried again with the next backup.
       if (note === notes[0]) throw error;
     }
   }

@@ -7,10 +7,10 @@ import { formatDuration } from '../../shared/contract/common/wording.ts';
 /** Long enough for an automounter and for disks that sleep. */
 const ANSWER_MS = 30_000;
 
-/** As `stat` names them. No two hosts mount one of these, even if this host exports it to the others. */
+/** Local file system types, as `stat` names them. No two hosts mount such a type, even if this host exports it. */
 const LOCAL_FILE_SYSTEMS = new Set(['ext2/ext3', 'xfs', 'btrfs', 'zfs', 'f2fs']);
 
-/** Whether the folder is on a local file system, or on that of the node's data or of `/`. Rejects if its mount hangs or is missing. */
+/** Whether the folder's file system is local, or holds the node's data or `/`. Rejects if it hangs or is unmounted. */
 export async function isOnOwnDisk(
   path: string,
   { dataDir, signal, fstabPath = '/etc/fstab' }: { dataDir: string; signal: AbortSignal; fstabPath?: string },
@@ -27,7 +27,7 @@ export async function isOnOwnDisk(
         return null;
       },
     );
-  // No cache answers these. A process that hangs may outlive SIGKILL, and a job would keep 70 MB at each attempt.
+  // These queries bypass caches. A hanging process may outlive SIGKILL, and each hanging job would hold 70 MB.
   const type = await ask('stat', '--file-system', '--format=%T');
   await ask('touch', '--no-create');
   await ask('sync');

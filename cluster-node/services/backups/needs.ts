@@ -10,23 +10,23 @@ import { followersFirst } from './peer-states.ts';
 import { keyIdOf } from './receipts.ts';
 import { expiredBackups, backupsNewestFirst } from './retention.ts';
 
-/** `copy`: the newest backup to a second host. `send`: to the store. `spread`: an older one that has lost a host. */
+/** `copy`: the newest backup to a second host. `send`: to the destination. `spread`: an old backup that lost a host. */
 export const backupTasks = ['take', 'send', 'copy', 'spread'] as const;
 export type BackupTask = (typeof backupTasks)[number];
 
-/** What a member tells the others. */
+/** What a member reports to its peers about its backups. */
 export const backupInventorySchema = z.object({
   memberSlot: z.number().int(),
   leads: z.boolean(),
-  /** Revision of the duties that it follows. */
+  /** Revision of the duties that the member follows. */
   revision: z.number(),
   backups: z.array(backupMetadataSchema),
-  /** The time of the newest backup that it knows to be in the store of that revision. */
+  /** The time of the newest backup that the member knows to be at that revision's destination. */
   sentUnixMs: z.number(),
-  /** The member that has sent it, if the folder was on its host's own disk. */
+  /** The member that has sent that backup, if the folder was on its host's own disk. */
   ownDiskOf: z.number().int().optional(),
   doing: z.string().nullable(),
-  /** Why its last attempt has failed, by task. */
+  /** Why the member's last attempt has failed, by task. */
   failures: z.record(z.string(), z.string()),
 });
 export type BackupInventory = z.infer<typeof backupInventorySchema>;
@@ -35,19 +35,19 @@ export interface BackupPolicy extends BackupSettings {
   readonly everyMs: number;
   readonly revision: number;
   readonly generationId?: string;
-  /** The log can continue no backup up to this time, so a later one is due. */
+  /** The log can continue no backup up to this time, so a later backup is due. */
   readonly wantedAfterUnixMs?: number | null;
 }
 
 export interface DueBackupTask {
-  /** In the order in which they try. */
+  /** The members that can do the task, in the order in which they try. */
   readonly by: readonly BackupInventory[];
-  /** What may be copied. */
+  /** The backups that may be copied. */
   readonly backups: readonly BackupMetadata[];
 }
 
 export interface BackupSurvey {
-  /** One for each voter that answers. */
+  /** One inventory for each voter that answers. */
   readonly holdings: readonly BackupInventory[];
   readonly voters: number;
   readonly nowUnixMs: number;
@@ -65,8 +65,8 @@ export function nextDueUnixMs(lastUnixMs: number, everyMs: number): number {
 }
 
 /**
- * A backup no longer counts once the keys or the generation have changed. Notes of earlier releases may name neither; at the
- * destination, the verifier has those replaced.
+ * A backup no longer counts once the keys or the generation have changed. Metadata from earlier releases may name
+ * neither; at the destination, the verifier has such backups replaced.
  */
 export function matchesBackupPolicy(note: BackupMetadata, { recipients, generationId }: BackupPolicy): boolean {
   const hasKeys =
@@ -83,7 +83,7 @@ export function dueBackupTasks(
     nowUnixMs,
   );
   const newest = all.find((one) => matchesBackupPolicy(one, policy));
-  // A node with earlier settings might not encrypt, or send to a store that was given up.
+  // A node with outdated settings might not encrypt, or might send to a former destination.
   const latest = Math.max(...holdings.map(({ revision }) => revision));
   const able = holdings.filter(({ revision }) => revision === latest).sort(followersFirst);
   const isDue =

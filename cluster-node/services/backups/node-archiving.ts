@@ -1,4 +1,4 @@
-/** Connects the shipper to a running node: its log, its disk, the other members and the sender. */
+/** Connects the archiver to a running node: its log, its disk, the other members and the sender. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PaxosEntry } from '../../shared/contract/cluster/peer.ts';
 import type { BackupJobOf, DestinationWithLogin } from '../../shared/contract/services/backup-jobs.ts';
@@ -12,7 +12,7 @@ import { type JobLimits, jobTimeoutError } from './run-job.ts';
 import { sendToDestination } from './sender.ts';
 import { type SegmentBoundary, LogArchiver, type ArchiverPort } from './archiver.ts';
 
-/** What only the running node has. */
+/** The archiver's access to the running node's log. */
 export interface LogSource extends Pick<ArchiverPort, 'nowUnixMs' | 'tell' | 'cut'> {
   /** What this node has applied, without asking a quorum. */
   readonly applied: () => Promise<Omit<SegmentBoundary, 'untilUnixMs'>>;
@@ -20,18 +20,18 @@ export interface LogSource extends Pick<ArchiverPort, 'nowUnixMs' | 'tell' | 'cu
   readonly isAgreed: () => boolean;
   readonly log: Pick<Storage, 'firstSlot' | 'bytesBetween' | 'readEntries'>;
   readonly standing: () => Pick<ArchiverState, 'leads' | 'isAble'> & { readonly appliedUpTo: number };
-  /** Asks that the log be kept from this slot on, but not more of it than these bytes. null: nothing is needed. */
+  /** Requests that the log be kept from `fromSlot` on, up to `mostBytes`. null: nothing is needed. */
   readonly keep: (retention: { readonly fromSlot: number; readonly mostBytes: number } | null) => void;
-  /** What is kept only for that. */
+  /** The bytes of log that are kept only for archiving. */
   readonly keptBytes: () => number;
 }
 
 export interface ArchiverParts extends LogSource, Pick<ArchiverPort, 'self' | 'duties' | 'peers' | 'onFailure'> {
   readonly history: ArchiveHistoryPort;
   readonly sentUnixMs: () => number;
-  /** Free beyond what the log and a new backup need. */
+  /** Free disk space beyond what the log and a new backup need. */
   readonly spareBytes: () => Promise<number>;
-  /** Gives a job what the present duties say. The signal ends the job when those change. */
+  /** Builds a job's settings from the current duties. The signal aborts the job when the duties change. */
   readonly prepare: (bytes: number) => Promise<{
     readonly job: Pick<BackupJobOf<'sendPiece'>, 'folder' | 'keepFreeBytes' | 'recipients'> & {
       readonly store: DestinationWithLogin;
@@ -43,9 +43,9 @@ export interface ArchiverParts extends LogSource, Pick<ArchiverPort, 'self' | 'd
 
 export const MAX_UNARCHIVED_BYTES = 2 ** 30;
 const MEASURE_INTERVAL_MS = 5000;
-/** Takes the node about a millisecond. */
+/** Reading this many bytes takes the node about a millisecond. */
 const READ_BYTES = 256 * 1024;
-/** The log notes that a slot is decided a moment after the slot is applied. */
+/** The log records a slot as decided shortly after the slot is applied. */
 const DECIDED = { lookEveryMs: 50, withinMs: 10_000 };
 
 /** The whole stop must fit into the ten seconds that a service manager waits, and into half of `STOP_LOCK_TTL_MS`. */
@@ -57,7 +57,7 @@ const CONFIRM_MS = 200;
  * write that the node has acknowledged, or rejects with the reason.
  */
 export function prepareFinalSegment(log: LogSource, archiver: LogArchiver): () => Promise<void> {
-  // Neither may be possible later, because the other nodes may be stopping too.
+  // Do both now: they may be impossible later, because the other nodes may be stopping too.
   const wasAgreed = log.isAgreed();
   const confirmed = log.cut().then(
     ({ untilUnixMs }) => untilUnixMs,
@@ -79,7 +79,7 @@ export function createArchiver(parts: ArchiverParts): LogArchiver {
   const firstSlot = () => Math.max(log.firstSlot, damagedSlot + 1);
   const measure = async () => {
     measureAtMs = Number.POSITIVE_INFINITY;
-    // Half, so that the backups on this host keep room too.
+    // Use half of the space, so that the backups on this host keep room too.
     const roomBytes = ((await parts.spareBytes().catch(() => 0)) + parts.keptBytes()) / 2;
     mostBytes = Math.min(MAX_UNARCHIVED_BYTES, roomBytes);
     measureAtMs = performance.now() + MEASURE_INTERVAL_MS;
@@ -109,7 +109,7 @@ export function createArchiver(parts: ArchiverParts): LogArchiver {
     );
     onWritten({ ...cut, historyId });
   };
-  // Until the duties are read, all of it may be needed.
+  // Until the duties are read, the whole log may be needed.
   parts.keep({ fromSlot: 1, mostBytes });
   return new LogArchiver({
     ...parts,

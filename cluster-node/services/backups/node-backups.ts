@@ -1,4 +1,4 @@
-/** Connects the keeper, the shipper and the verifier to a running node: its disk, its state, the other members and its duties. */
+/** Connects the backup scheduler, the archiver and the verifier to a running node's disk, state, peers and duties. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
@@ -67,10 +67,10 @@ export interface NodeBackupsParts {
   readonly peers: () => readonly MemberAddress[];
   readonly tell: (to: number, state: VerifierState) => void;
   readonly stateBytes: () => number;
-  /** Everything that was acknowledged before the call. A piece is valid until the next is requested. */
+  /** Covers every write that was acknowledged before the call. A chunk is valid until the next is requested. */
   readonly snapshot: () => Promise<SnapshotSource & { readonly checksum: number }>;
   readonly history: Omit<ArchiveHistoryPort, 'find'>;
-  /** null: the log does not follow the backups. */
+  /** null: the log is not archived. */
   readonly log: LogSource | null;
 }
 
@@ -139,7 +139,7 @@ export class NodeBackups {
     this.#verification = this.#verificationOn(warn);
     parts.duties.follow((file) => {
       const hasChanged = this.#verification.follow(file?.duties.backups);
-      // The first duties of a node that has just started are no change.
+      // The first duties that a node reads after its start do not count as a change.
       const isStarting = this.#duties === null && this.#keeper.report().lookedAtUnixMs === 0;
       if (hasChanged && !isStarting && file?.duties.backups?.store)
         this.#replacedUnixMs = this.#keeper.report().lastAtUnixMs ?? 0;
@@ -186,7 +186,7 @@ export class NodeBackups {
       sendTail().catch(({ message }: Error) => logger.warn(`could not archive the end of the log: ${message}`));
   }
 
-  /** Old backups then make room for the log. */
+  /** On a full disk, old backups are deleted to make room for the log. */
   onDiskFull(): void {
     this.#keeper.hurry();
   }
@@ -230,7 +230,7 @@ export class NodeBackups {
   }
 
   async #open(): Promise<void> {
-    // The first look meets the same error, and reports it.
+    // The first poll meets the same error, and reports it.
     await this.#keeper.open().catch(() => undefined);
     await this.#parts.duties.loaded;
     this.#isOpen = true;
@@ -300,7 +300,7 @@ export class NodeBackups {
 
   #policy(): BackupPolicy {
     const { loaded, everyMs, duties } = this.#parts;
-    // Without its duties, a node would leave backups in the clear, or delete some that are to be kept.
+    // Without its duties, a node would leave backups unencrypted, or delete backups that must be kept.
     if (duties.areUnknown)
       throw new Error(`${loaded.dutiesPath} cannot be used; applying the cluster's plan writes it again`);
     const { revision = 0, backups } = this.#duties?.duties ?? {};

@@ -24,7 +24,7 @@ export class NodeBackupVerification {
   /** null: there is no destination. */
   verifier: RecoveryVerifier | null = null;
   readonly #parts: VerificationParts;
-  /** Runs while there is none. It checks nothing, but the others would take a silent node for an earlier release. */
+  /** Runs while there is no destination. It only reports, because peers take a silent node for an earlier release. */
   readonly #idle: RecoveryVerifier;
 
   constructor(parts: VerificationParts) {

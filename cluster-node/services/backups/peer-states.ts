@@ -1,6 +1,4 @@
-/**
- * No node is in charge of backups. Each tells the others its state, and all derive from the same states who acts next.
- */
+/** Backups have no coordinator. Nodes exchange their states, and each derives from them which node acts next. */
 
 export interface PeerLinks<State> {
   /** Monotonic. */

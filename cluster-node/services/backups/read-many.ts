@@ -21,7 +21,7 @@ export async function listSegments(
     try {
       return withSizes ? `${name} ${await store.bytesOf(name)}\n` : `${name}\n`;
     } catch (error) {
-      // A node may have pruned it since it was listed.
+      // A node may have pruned the file since it was listed.
       return (error as NodeJS.ErrnoException).code === 'ENOENT' ? '' : `${name} unreadable\n`;
     }
   };
@@ -36,19 +36,19 @@ export async function listSegments(
   return [...lines, ...receipts.flatMap((one) => (one.link ? `${receiptName(one)}\n` : []))].join('');
 }
 
-/** A day has thousands of small pieces, and a far store needs a round trip for each. */
+/** A day has thousands of small segments, and a remote destination needs a round trip for each. */
 const FILES_AHEAD = 32;
 /** How much of each file is read ahead, and how much output is collected for one write. */
 const BUFFER_BYTES = 64 * 1024;
 /** The console takes output as the sign that a slow destination still answers. */
 const MAX_DELAY_MS = 1000;
 
-/** Throws at the first file that cannot be read, after all before it. */
+/** Throws at the first file that cannot be read, after yielding all earlier files. */
 export async function* readManyFiles(store: BackupStorage, names: readonly string[]): AsyncIterable<Uint8Array> {
   const begin = (name: string) => {
     const rest = store.read(name)[Symbol.asyncIterator]();
     const first = readSome(rest);
-    // It is awaited in its turn.
+    // The promise is awaited when its file is reached.
     first.catch(() => undefined);
     return { first, rest };
   };
@@ -76,7 +76,7 @@ export async function* readManyFiles(store: BackupStorage, names: readonly strin
   yield output.take(output.length);
 }
 
-/** The next parts of a file. A small file is read to its end, which frees its connection for the next one. */
+/** The next parts of a file. A small file is read to its end, which frees its connection for the next file. */
 async function readSome(file: AsyncIterator<Uint8Array>): Promise<Uint8Array[]> {
   const parts: Uint8Array[] = [];
   for (let bytes = 0; bytes < BUFFER_BYTES; ) {

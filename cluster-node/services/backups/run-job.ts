@@ -17,7 +17,7 @@ export interface JobLimits {
 }
 
 interface JobOptions extends JobLimits {
-  /** A piece needs to be valid only until the next is requested. */
+  /** A chunk needs to be valid only until the next is requested. */
   readonly input?: ByteChunks;
 }
 

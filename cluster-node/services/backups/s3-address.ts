@@ -6,7 +6,7 @@ const REGION_IN_HOST = /^(?:.*\.)?s3(?:-fips|-accesspoint)?(?:\.dualstack)?[.-](
 const AWS_HOST =
   /^((?:.+\.)?s3(?:-fips)?(?:\.dualstack)?)(?:[.-][a-z]{2}(?:-[a-z]+)+-\d+)?(\.amazonaws\.com(?:\.cn)?)$/;
 
-/** The settings have the usual region also if none was given, so the address goes before that one. */
+/** The settings hold the default region even if none was given, so a region in the address overrides that default. */
 export function s3RegionOf({ hostname }: URL, given: string): string {
   return given === DEFAULT_REGION ? (REGION_IN_HOST.exec(hostname)?.[1] ?? given) : given;
 }

@@ -1,4 +1,4 @@
-/** Signs requests to S3, repeats those that fail in passing, and learns the bucket's region. It follows no redirect. */
+/** Signs requests to S3, retries transient failures, and learns the bucket's region. It follows no redirect. */
 import { hash } from 'node:crypto';
 import type { Agent, IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -76,7 +76,7 @@ export class S3Client {
   readonly #store: S3Destination;
   readonly #parts: S3Parts;
   readonly #endpoint: URL;
-  /** For reads, because a restore fetches thousands of small objects. */
+  /** A connection pool for reads, because a restore fetches thousands of small objects. */
   #pool: Agent;
   #region: string;
   #hasLearntRegion = false;
@@ -141,7 +141,7 @@ export class S3Client {
     throw new StoreError(`${this.#endpoint.origin}: ${error.message}`, LACKS[error.kind]);
   }
 
-  /** Says whether that changes the next request. Only once, so that two endpoints cannot pass it back and forth. */
+  /** Switches region, at most once, so that two endpoints cannot cause a loop. True if the next request changes. */
   #moveTo(region: string): boolean {
     const hostname = regionalHostname(region, this.#endpoint.hostname);
     if (this.#hasLearntRegion || (region === this.#region && hostname === this.#endpoint.hostname)) return false;
@@ -161,7 +161,7 @@ export class S3Client {
         'Content-Length': body.length,
         'Content-Type': method === 'POST' && body.length > 0 ? 'application/xml' : 'application/octet-stream',
       }),
-      // Object Lock needs a checksum, and not all services know the newer ones.
+      // Object Lock needs a checksum, and not all services know the newer algorithms.
       ...(method === 'PUT' && { 'Content-MD5': hash('md5', body, 'base64') }),
       ...(request.createsObject && sse && { 'X-Amz-Server-Side-Encryption': sse }),
       ...(request.createsObject && sseKmsKeyId && { 'X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id': sseKmsKeyId }),

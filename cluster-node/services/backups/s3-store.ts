@@ -13,17 +13,17 @@ import {
 
 /** Each page has up to 1,000 names. */
 const MAX_PAGES = 100;
-/** The pieces of two years. */
+/** Enough pages for two years of segments. */
 const MAX_FOLDER_PAGES = 2000;
 /** S3 takes up to 10,000 parts. All but the last need 5 MiB, and some services want them equal. */
 const MAX_PARTS = 10_000;
 const PART_BYTES = 16 * 2 ** 20;
 
-/** The last part is the result. */
+/** The last part is the generator's return value. */
 type Parts = AsyncGenerator<Buffer, Buffer>;
 
 interface Wanted extends NameRange {
-  /** Follows the store's prefix. */
+  /** Appended to the destination's prefix. */
   readonly under: string;
   readonly mostPages: number;
 }
@@ -126,7 +126,7 @@ export class S3Store implements BackupStorage {
       }
       const body = Buffer.from(`<CompleteMultipartUpload>${sent.join('')}</CompleteMultipartUpload>`);
       await client.ask({ method: 'POST', path, body }).catch((error: unknown) => {
-        // An attempt whose answer was lost may have completed it. Reading the backup back decides.
+        // An attempt whose answer was lost may have completed the upload. Reading the backup back decides.
         if (!(error instanceof S3Refusal && error.code === 'NoSuchUpload')) throw error;
       });
     } catch (error) {

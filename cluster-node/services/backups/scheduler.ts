@@ -1,7 +1,7 @@
 /**
- * Keeps a cluster backed up. No node is in charge: each asks the others what they hold, and finds what is needed. The
- * first in line does it at once, and each of the others after a longer wait, if it is still needed and nobody is at it.
- * So a node that is down or fails only delays a backup, and a partition may give one too many.
+ * Schedules a cluster's backups. There is no coordinator: each node fetches its peers' inventories and computes the
+ * tasks. The preferred node acts at once, and each other node after a longer wait, if no node has taken up the task. So
+ * a node that is down or fails only delays a backup, and a partition may cause an extra backup.
  */
 import {
   type BackupMetadata,
@@ -25,7 +25,7 @@ import {
 } from './needs.ts';
 import { expiredBackups, backupsNewestFirst } from './retention.ts';
 
-/** Everything outside the keeper. Calls reject with a reason for the operator. */
+/** The scheduler's dependencies. Calls reject with a reason for the operator. */
 export interface BackupSchedulerPort {
   readonly self: { readonly memberSlot: number; readonly name: string };
   nowUnixMs(): number;
@@ -34,7 +34,7 @@ export interface BackupSchedulerPort {
   /** Throws while the settings cannot be read. */
   policy(): BackupPolicy;
   standing(): { readonly leads: boolean; readonly hasQuorum: boolean; readonly voters: readonly number[] };
-  /** The other voters that answer. It tells them the time of the newest backup that this node knows. */
+  /** Fetches the inventories of the other voters, and sends them the time of the newest known backup. */
   askOthers(lastAtUnixMs: number | null): Promise<BackupInventory[]>;
   held(): Promise<BackupMetadata[]>;
   /** `spareBytes`: free beyond what the log needs; may be negative. `stateBytes`: about the size of a new backup. */
@@ -65,10 +65,10 @@ export class BackupScheduler {
   readonly #everyMs: number;
   readonly #pollMs: number;
   readonly #startedAtMs: number;
-  /** Since when this node has seen each need. */
+  /** When this node first saw that each task was needed. */
   readonly #neededSinceMs = new Map<BackupTask, number>();
   readonly #failures = new Map<BackupTask, { readonly text: string; readonly retryAtMs: number }>();
-  /** Needs at which every node in line has failed. */
+  /** Tasks at which every eligible node has failed. */
   readonly #troubles = new Map<BackupTask, string>();
   #backups: BackupMetadata[] = [];
   /** The backups of all nodes, at the last survey. */
@@ -110,7 +110,7 @@ export class BackupScheduler {
     this.#pollAtMs = Math.min(this.#pollAtMs, this.#port.nowMs() + restMs);
   }
 
-  /** Looks at the next tick, for example because the settings have changed or the disk is full. */
+  /** Polls at the next tick, for example because the settings have changed or the disk is full. */
   hurry(): void {
     if (this.#lastAtUnixMs !== null) this.#pollAtMs = 0;
   }
@@ -120,18 +120,18 @@ export class BackupScheduler {
     this.#pollAtMs = 0;
   }
 
-  /** The time of the newest backup that is known to be in the store, by these duties. 0: there is none. */
+  /** The time of the newest backup known to be at the destination of this duties revision. 0: there is none. */
   sentUnixMs(revision: number): number {
     return this.#sent.revision === revision ? this.#sent.unixMs : 0;
   }
 
-  /** The note of that backup, if a node that answers has it. */
+  /** The metadata of the backup that `sentUnixMs` refers to, if a reachable node has it. */
   sentNote(revision: number): BackupMetadata | undefined {
     const sentUnixMs = this.sentUnixMs(revision);
     return [...this.#backups, ...this.#ofAll].find(({ createdAtUnixMs }) => createdAtUnixMs === sentUnixMs);
   }
 
-  /** Answers another member, which knows of a backup from that time. */
+  /** Answers a member whose newest known backup dates from `lastAtUnixMs`. */
   answer(lastAtUnixMs: number | null): BackupInventory {
     const isResting = this.#pollAtMs > this.#port.nowMs() + this.#pollMs;
     const isNews = lastAtUnixMs === null ? this.#lastAtUnixMs === null : lastAtUnixMs > (this.#lastAtUnixMs ?? 0);
@@ -155,7 +155,7 @@ export class BackupScheduler {
     return this.#older().reduce((sum, { fileBytes }) => sum + fileBytes, 0);
   }
 
-  /** Takes a backup now, due or not, and sends it to the store. Rejects with the reason. */
+  /** Takes a backup now, due or not, and sends it to the destination. Rejects with the reason. */
   async takeNow(): Promise<BackupMetadata> {
     while (this.#work !== null) await this.#work.catch(() => undefined);
     return this.#alone(async () => {
@@ -174,7 +174,7 @@ export class BackupScheduler {
     return running;
   }
 
-  /** Returns the time until the next look. */
+  /** Returns the time until the next poll. */
   async #poll(): Promise<number> {
     const port = this.#port;
     this.#backups = await port.held();
@@ -188,7 +188,7 @@ export class BackupScheduler {
       await this.#attempt(task, () => this.#do(task, { need, survey, policy })).catch(() => undefined);
       survey = await this.#survey(policy);
     }
-    // A minority may have missed that more is to be kept.
+    // A minority may have missed a change to a longer retention.
     const hasMajority = isMajority(survey.holdings.length, survey.voters);
     const all = hasMajority ? survey.holdings.flatMap(({ backups }) => backups) : [];
     const expired = expiredBackups(all, policy.keep ?? DEFAULT_RETENTION, survey.nowUnixMs);
@@ -208,7 +208,7 @@ export class BackupScheduler {
     // A backup still exists while its hosts are away.
     const counted = holdings.length < voters.length ? known : known.slice(0, -1);
     this.#lastAtUnixMs = backupsNewestFirst(counted, survey.nowUnixMs)[0]?.createdAtUnixMs || null;
-    // Remembered, so that nobody sends it again while its sender is away.
+    // Remembered, so that no node resends the backup while its sender is unreachable.
     const sent = holdings.filter(({ revision }) => revision === policy.revision).map(({ sentUnixMs }) => sentUnixMs);
     this.#sent = { revision: policy.revision, unixMs: Math.max(0, ...sent) };
     this.#ownDiskOf = holdings.find(
@@ -221,7 +221,7 @@ export class BackupScheduler {
       const by = needs[task]?.by;
       if (by === undefined) {
         this.#neededSinceMs.delete(task);
-        // While the hosts of the newest backup are away, it only seems that nothing is left to do for it.
+        // While the newest backup's hosts are unreachable, its tasks only appear to be done.
         if (hasQuorum && !needs.take) for (const kept of [this.#failures, this.#troubles]) kept.delete(task);
         continue;
       }
@@ -258,7 +258,7 @@ export class BackupScheduler {
     } catch (cause) {
       const text = `${port.self.name} ${failedTo[task]}: ${(cause as Error).message.replace(/\.$/, '')}.`;
       if (this.#failures.get(task)?.text !== text) port.onFailure(text);
-      // A gap in the log lasts until the store has a backup.
+      // A gap in the archived log lasts until the destination has a new backup.
       const retryMs = clamp(this.#everyMs / 6, 10_000, task === 'send' ? 60_000 : 600_000);
       this.#failures.set(task, { text, retryAtMs: port.nowMs() + retryMs });
       throw new Error(text, { cause });
@@ -274,7 +274,7 @@ export class BackupScheduler {
     if (task === 'take') return this.#take(policy);
     if (task === 'send') return this.#send(policy);
     const lacking = need.backups.filter((one) => !hasBackup(this.#holding(), one));
-    // In turn, so that a damaged one does not hold up the others.
+    // Rotate through the backups, so that a damaged backup does not block the others.
     const backup = lacking[this.#attempts++ % lacking.length];
     const from = backup && survey.holdings.find((one) => hasBackup(one, backup));
     if (backup === undefined || from === undefined) return null;
@@ -319,7 +319,7 @@ export class BackupScheduler {
     }
   }
 
-  /** All here but the last good one, newest first. */
+  /** All local backups except the latest good backup, newest first. */
   #older(): BackupMetadata[] {
     return backupsNewestFirst(this.#backups, this.#port.nowUnixMs()).slice(1);
   }

@@ -1,4 +1,4 @@
-/** What jobs do with the pieces of log in a store. */
+/** The jobs that write and prune archived segments at a backup destination. */
 import { crc32 } from 'node:zlib';
 import { parseGenerationId } from '../../shared/contract/cluster/generation.ts';
 import {
@@ -21,21 +21,21 @@ import { listReceipts } from './receipts.ts';
 import { backupsNewestFirst } from './retention.ts';
 import { type ByteChunks, MAX_METADATA_BYTES, type BackupStorage, readBoundedText } from './store.ts';
 
-/** Pieces and backups are dated by different clocks. */
+/** Segments and backups are dated by different clocks. */
 export const MAX_CLOCK_SKEW_MS = 600_000;
 const REMOVED_AT_ONCE = 16;
-/** A store that deletes nothing collects thousands of expired backups, and must not use up the job's time. */
+/** A destination that deletes nothing collects thousands of expired backups, and must not use up the job's time. */
 const READ_NOTES_MS = 10_000;
-/** What is left then goes after the next backup. */
+/** Segments that remain after this time are pruned after the next backup. */
 export const PRUNE_SEGMENTS_MS = 120_000;
 
 interface SegmentOrder {
   readonly name: string;
-  /** Missing: it gets no receipt. */
+  /** Missing: the segment gets no receipt. */
   readonly sender?: Pick<SegmentReceipt, 'sentBy' | 'keyId' | 'link'> | undefined;
 }
 
-/** Writes a piece and reads it back. It compares a CRC-32, because SHA-256 would be half of the job's work. */
+/** Writes a segment and reads it back. It compares a CRC-32, because SHA-256 would be half of the job's work. */
 export async function putSegment(
   store: BackupStorage,
   { name, sender }: SegmentOrder,
@@ -45,7 +45,7 @@ export async function putSegment(
   async function* tallied() {
     for await (const chunk of bytes) yield sent.add(chunk);
     if (sender === undefined) return;
-    // Before the piece appears, so that a crash leaves no piece without its receipt.
+    // Write the receipt first, so that a crash leaves no segment without a receipt.
     const receipt = { name, ...sender, bytes: sent.bytes, crc: sent.crc };
     const names = new Set([receipt, { ...receipt, link: undefined }].map(receiptName));
     for (const one of names) await store.write(one, []);
@@ -54,7 +54,7 @@ export async function putSegment(
   for await (const chunk of store.read(name)) read.add(chunk);
   if (read.bytes === sent.bytes && read.crc === sent.crc) return;
   if (await matchesReceipt(store, name, read)) return;
-  // A store that refuses to delete it must not hide the cause.
+  // A failure to delete the file must not hide the original error.
   await store.remove(name).catch(() => undefined);
   throw new Error(`${store.location} returned an archived segment that differs from the data written`);
 }
@@ -84,7 +84,7 @@ export async function readBackupMetadata(store: BackupStorage, name: string): Pr
   return parseBackupMetadata((await readBoundedText(store.read(name + METADATA_SUFFIX), MAX_METADATA_BYTES)) ?? '');
 }
 
-/** Also for an unfinished file. */
+/** Also accepts the name of an unfinished file. */
 export function segmentOfFileName(name: string): NamedSegment | null {
   return readSegmentName(finishedNameOf(name));
 }
@@ -116,7 +116,7 @@ export async function withoutForkBackups(
   return rest;
 }
 
-/** Deletes the pieces that lie wholly before the oldest backup that is kept. Returns why that has failed, or null. */
+/** Deletes the segments that lie entirely before the oldest retained backup. Returns the failure's reason, or null. */
 export async function pruneSegments(store: BackupStorage, oldest: ParsedBackupName): Promise<string | null> {
   const { clusterId, createdAtUnixMs } = oldest;
   const untilMs = performance.now() + PRUNE_SEGMENTS_MS;

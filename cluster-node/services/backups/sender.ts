@@ -1,7 +1,8 @@
 /**
- * Sends backups and pieces of log to the store. A node's sandbox must not contain a share: it would keep a replaced mount, and could not
- * be set up while the server is dead. So in the system place the node connects to a socket, for which systemd starts
- * `synod-node send` with the host's present mounts. The question is the job's input, and the answer is JSON.
+ * Sends backups and archived segments to the destination. A node's sandbox must not contain a share: it would keep a
+ * replaced mount, and could not be set up while the server is dead. So in the `system` installation mode the node
+ * connects to a socket, for which systemd starts `synod-node send` with the host's present mounts. The request is the
+ * job's input, and the answer is JSON.
  */
 import { once } from 'node:events';
 import { connect, Socket } from 'node:net';

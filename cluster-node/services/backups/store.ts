@@ -1,4 +1,4 @@
-/** What folders and S3 have in common, and what is done with either. */
+/** The interface that folders and S3 share as backup destinations, and the operations on it. */
 import { createHash } from 'node:crypto';
 import type { UnreadableBackup } from '../../shared/contract/services/backup-jobs.ts';
 import {
@@ -13,7 +13,7 @@ import {
 export type ByteChunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 export type SizeAndDigest = Pick<BackupMetadata, 'fileBytes' | 'fileSha256'>;
 
-/** Only the names that sort between these. */
+/** Selects the names that sort between these bounds. */
 export interface NameRange {
   readonly after?: string;
   readonly before?: string;
@@ -59,7 +59,7 @@ export function isPermanentReadError(error: unknown): boolean {
 
 export const MAX_METADATA_BYTES = 4096;
 const NOTES_AT_ONCE = 8;
-/** A store that deletes nothing collects thousands of backups, and must not use up the job's time. */
+/** A destination that deletes nothing collects thousands of backups, and must not use up the job's time. */
 const FAILING_PRUNE_MS = 10_000;
 
 export async function sizeAndDigestOf(bytes: ByteChunks): Promise<SizeAndDigest> {
@@ -89,7 +89,7 @@ export async function verifyStoredBackup(store: BackupStorage, note: BackupMetad
   const { name } = note;
   const flaw = backupCopyMismatch(await sizeAndDigestOf(store.read(name)), note);
   if (flaw === null) return;
-  // Without a note it counts for nothing, so a store that refuses to delete it must not hide the cause.
+  // A backup without metadata is ignored anyway, so a failure to delete it must not hide the original error.
   await store.remove(name).catch(() => undefined);
   throw new Error(`${store.location}/${name} was read back, and ${flaw}`);
 }
@@ -105,7 +105,7 @@ export async function putBackup(store: BackupStorage, note: BackupMetadata, byte
   await writeBackupMetadata(store, note);
 }
 
-/** The note goes last, so that what an interruption leaves is still known as a node's. */
+/** Deletes the metadata last, so that the leftovers of an interruption are still recognized as a node's backup. */
 export async function removeBackup(store: BackupStorage, name: string): Promise<void> {
   await store.remove(name);
   await store.remove(`${name}${METADATA_SUFFIX}`);
@@ -126,7 +126,7 @@ export async function pruneBackups(store: BackupStorage, names: readonly string[
   return reason;
 }
 
-/** The backups that have a note among these names, and whether their file is there. `clusterId` null: of all clusters. */
+/** The backups with a metadata file among these names, and whether their data exists. `clusterId` null: any cluster. */
 export function backupsWithMetadata(
   names: readonly string[],
   clusterId: string | null,
@@ -138,7 +138,7 @@ export function backupsWithMetadata(
     .map((backup) => ({ ...backup, isThere: all.has(backup.name) }));
 }
 
-/** One unreadable note hides no other. If none can be read, that is the store's failure. */
+/** Skips unreadable metadata files. If none can be read, the destination itself counts as failing. */
 export async function listBackupMetadata(
   store: BackupStorage,
   clusterId: string | null,
@@ -150,7 +150,7 @@ export async function listBackupMetadata(
   return [...notes, ...[...failures].map(([unread, { message }]) => ({ unread, reason: message }))];
 }
 
-/** The good backups. `known`: notes that need not be read again. `failures`: takes the errors, instead of rejecting. */
+/** `known`: metadata that need not be read again. `failures`: collects the errors, instead of rejecting. */
 export async function listValidBackups(
   store: BackupStorage,
   clusterId: string | null,

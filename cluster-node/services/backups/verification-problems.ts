@@ -16,7 +16,7 @@ import {
   type VerificationReport,
 } from '../../shared/contract/services/verification.ts';
 
-/** `comparison`: of an intact chain with the node's own log. null: the node may only be behind, and has no quorum to ask. */
+/** `comparison`: an intact chain against the node's log. null: the node may be behind, and has no quorum to ask. */
 export type BackupCheckResult =
   | (BackupChainCheck & { readonly isOnOwnDisk: boolean; readonly comparison: ChecksumComparison | null })
   | { readonly kind: 'unreadable'; readonly reason: string };
@@ -37,7 +37,7 @@ const GRANT_ACCESS =
 const CHECK_S3 = 'Check that every host reaches the same bucket and may read it. Then test the backups.';
 
 const FORK_CAUSE = 'as happens when hosts are restored from snapshots';
-/** Long enough for every alert receiver. Backups work again by then, so the rest of the time it is only a warning. */
+/** Long enough to reach every alert receiver. Backups work again by then, so afterwards a fork is only a warning. */
 const FORK_ALERT_MS = 300_000;
 const FORK_WARNING_MS = 86_400_000;
 

@@ -17,7 +17,7 @@ import {
 import { followersFirst, type PeerLinks, PeerStates } from './peer-states.ts';
 import { type BackupCheckResult, forkNoticeOf, verificationProblemOf } from './verification-problems.ts';
 
-/** Everything outside the verifier. */
+/** The verifier's dependencies. */
 export interface VerifierPort extends PeerLinks<VerifierState> {
   readonly self: { readonly memberSlot: number; readonly name: string };
   nowUnixMs(): number;
@@ -33,10 +33,10 @@ const CHECK_INTERVAL_MS = 600_000;
 const RETRY = { firstMs: 5000, maxMs: 60_000 };
 /** A new backup usually repairs a chain sooner. */
 const LASTING_AFTER_MS = 120_000;
-/** If a new backup has not helped, the wait for the next begins with this and doubles. */
+/** If a new backup has not helped, the wait for the next backup starts at this value and doubles. */
 const BACKUP_BACKOFF_MS = 120_000;
 
-/** The time of the backup that a new one must replace. undefined: the check has not found the file that is to blame. */
+/** The time of the backup that must be replaced. undefined: the check has not identified the faulty file. */
 function newestBackupUnixMs(result: BackupCheckResult, { kind }: VerificationProblem): number | undefined {
   if ('backupAtUnixMs' in result) return result.backupAtUnixMs;
   return result.kind === 'intact' && kind !== 'broken'
@@ -44,7 +44,7 @@ function newestBackupUnixMs(result: BackupCheckResult, { kind }: VerificationPro
     : undefined;
 }
 
-/** It serves one destination and one set of keys. */
+/** Each instance serves one destination and one set of keys. */
 export class RecoveryVerifier {
   readonly target: string;
   readonly #port: VerifierPort;
@@ -64,7 +64,7 @@ export class RecoveryVerifier {
   #failure: { problem: VerificationProblem; sinceMs: number; retryAtMs: number } | null = null;
   /** The last intact chain that this node has read. Its retries do not download that again. */
   #lastChain: BackupChain | null = null;
-  /** Its last check has decided nothing, and is repeated at this time. */
+  /** The last check was inconclusive, and is repeated at this time. */
   #undecidedUntilMs: number | null = null;
   #repair = { attempts: 0, notBeforeMs: 0, afterUnixMs: 0 };
 
@@ -88,7 +88,7 @@ export class RecoveryVerifier {
     this.#peers.tell(this.#state());
   }
 
-  /** The destination may be gone, so the last reading counts only once a node has repeated it. */
+  /** The destination may be gone, so the last verification counts only once a node has repeated it. */
   onWriteFailed(): void {
     if (this.#facts.reading !== null) this.#learn({ doubtedVersion: this.#nextVersion() });
   }
@@ -101,7 +101,7 @@ export class RecoveryVerifier {
     const retryAtMs = this.#undecidedUntilMs ?? this.#failure?.retryAtMs ?? Infinity;
     const isOwnDue = this.#checkedVersion <= requestedVersion || this.#port.nowMs() >= retryAtMs;
     const next = this.#nextInLine(written);
-    // The others wait for a first reading, so that only one node downloads the backup.
+    // The other nodes wait for a first verification, so that only one node downloads the backup.
     const mayGoAhead = next === undefined || reading !== null;
     if (next !== this.#port.self.memberSlot && !(isOwnDue && mayGoAhead)) return;
     this.#isBusy = true;
@@ -123,12 +123,12 @@ export class RecoveryVerifier {
     };
   }
 
-  /** No backup up to this time begins an intact chain. 0: none is wanted. */
+  /** No backup up to this time begins an intact chain. 0: no new backup is needed. */
   get backupWantedAfterUnixMs(): number {
     return this.#facts.backupWantedAfterUnixMs;
   }
 
-  /** Call this before `request`, which dismisses the notice of a fork. The function then tells what was dismissed. */
+  /** Call this before `request`, which dismisses a fork's notice. The returned function gives the dismissed notice. */
   noticeToDismiss(): () => string | undefined {
     const testedAtUnixMs = this.#facts.requestedVersion;
     return () => {
@@ -149,7 +149,7 @@ export class RecoveryVerifier {
     const shared = { reading, doubtedVersion, ownDiskOf: ownDisk.of, forkNotice };
     if (this.#failure === null) return { ...shared, problem: null };
     const { problem, sinceMs } = this.#failure;
-    // The first backup that replaces outdated files may take long, and the keeper reports if it fails.
+    // The first backup that replaces outdated files may take long, and the scheduler reports if it fails.
     const isExpected = problem.kind === 'outdated' && this.#repair.attempts <= 1;
     const isLasting = !isExpected && this.#port.nowMs() - sinceMs >= LASTING_AFTER_MS;
     return { ...shared, problem: { ...problem, isLasting } };
