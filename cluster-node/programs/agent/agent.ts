@@ -1,8 +1,8 @@
 /**
  * `synod-node agent`: runs on a host for the lifetime of one SSH channel. It reads requests from standard input and
- * writes replies, samples and node events to standard output, one JSON object a line (contract/calls/agent.ts); logs go to
- * standard error. It holds no essential state: nodes belong to their supervisors or to systemd, faults to the nodes, so
- * that an agent may die at any moment, and several may run at once. One agent serves one place of the host
+ * writes replies, samples and node events to standard output, one JSON object a line (contract/calls/agent.ts); logs go
+ * to standard error. It holds no essential state: nodes belong to their supervisors or to systemd, faults to the nodes,
+ * so that an agent may die at any time, and several may run at once. One agent serves one installation of the host
  * (contract/host/host-layout.ts).
  */
 import { homedir, hostname } from 'node:os';

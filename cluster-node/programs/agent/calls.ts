@@ -158,7 +158,7 @@ function openFolder(place: HostPaths, nodeId: string): Promise<NodeFolder> {
   return onDisk(openNodeFolder(place, nodeId), `reading the directory of ${nodeId}`);
 }
 
-/** A read of the journal has its own patience. */
+/** A read of the journal has its own timeout. */
 function fromLog<T>({ keeper, nodeId }: NodeFolder, work: Promise<T>): Promise<T> {
   return keeper === 'systemd' ? work : onDisk(work, `reading the log of ${nodeId}`);
 }

@@ -1,4 +1,4 @@
-/** Tells consoles when another one has changed a cluster, so that they need not read its record again and again. */
+/** Lets a console notice that another console has changed a cluster, without rereading the cluster's record. */
 import { hash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';

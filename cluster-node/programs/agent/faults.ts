@@ -71,7 +71,7 @@ export async function downtimeFaultsOf(folder: NodeFolder): Promise<ActiveFault[
   return [{ faultId, fault, remainingMs: remainingMsOf(note), droppedMessages: 0, hasBitten }];
 }
 
-/** False when there is no downtime, or not the one that is named. */
+/** False if there is no downtime fault, or if its ID is not `faultId`. */
 export async function endDowntime({ downtimePath }: NodeFolder, faultId?: string): Promise<boolean> {
   const note = await readDowntime(downtimePath);
   if (note === null || (faultId !== undefined && note.faultId !== faultId)) return false;

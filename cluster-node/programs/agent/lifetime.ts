@@ -9,7 +9,7 @@ import { withTimeout } from '../../server/process/bounded.ts';
 import { agentTimeoutsMs } from './limits.ts';
 
 const ASK_AGAIN_AFTER_MS = 60_000;
-/** A sample waits this long for logind. A later one has the answer. */
+/** A sample waits this long for logind. A later sample has the answer. */
 const SAMPLE_WAITS_MS = 200;
 
 export class LogoutSurvivalCheck {
@@ -21,7 +21,7 @@ export class LogoutSurvivalCheck {
     this.#place = place;
   }
 
-  /** For a node that is down, tells what would hold after a start by this agent. undefined: it outlives both. */
+  /** For a stopped node, assumes a start by this agent. undefined: the node survives both logout and reboot. */
   async endOf({ nodeId, pid }: ServiceState): Promise<ServiceState['endsAt']> {
     const { unit } = this.#place.node(nodeId);
     const isEnabled = await exists(unitWantsLinkOf(unit));

@@ -13,7 +13,7 @@ const CHUNK_BYTES = 64 * 1024;
 
 interface LogFile {
   readonly file: FileHandle;
-  /** Up to the end of its last whole line. */
+  /** The file's size up to the end of its last complete line. */
   readonly size: number;
   readonly name: string;
 }

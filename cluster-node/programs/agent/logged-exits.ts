@@ -12,7 +12,7 @@ import { readFatalLine } from '../supervisor/fatal-line.ts';
 
 /** A start that fails this soon after a stop is a restart that went wrong. */
 const RESTART_MS = 5000;
-/** These say only that something failed, so a later exit may say more. */
+/** These reasons say only that something failed, so a later exit may be more specific. */
 const VAGUE: ReadonlySet<ExitReason> = new Set(['crashed', 'unknown', 'startLimit']);
 
 export interface ExitLogEntry {
@@ -32,7 +32,7 @@ export function exitsIn(entries: readonly LogEntry[]): ExitLogEntry[] {
   });
 }
 
-/** The newest exit. systemd's line on it follows the node's own, which has the system's error. */
+/** The newest exit. systemd logs it after the node's own line, which contains the system error. */
 export function lastExitIn(entries: readonly LogEntry[]): ExitLogEntry | undefined {
   const [last, before] = exitsIn(entries)
     .filter(({ exitReason }) => exitReason !== 'signal')
@@ -49,7 +49,7 @@ interface Times {
   readonly bootUnixMs: number;
 }
 
-/** Adds why the run ended, and what the latest starts failed on if that is another error of the system. */
+/** Adds why the run ended, and why the latest starts failed if that was a different system error. */
 export function withExitReasons(inferred: NodeRunEnd, exits: readonly ExitLogEntry[], times: Times): NodeRunEnd {
   const end = withFirstExit(inferred, exits, times);
   const typed = exits.filter(

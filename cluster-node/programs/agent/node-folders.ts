@@ -1,6 +1,4 @@
-/**
- * The nodes of one place of this host (contract/host/host-layout.ts), and what each node's own configuration says about it.
- */
+/** The nodes of one installation on this host (contract/host/host-layout.ts), and each node's configuration. */
 import { access, lstat, readdir, readFile, realpath } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
@@ -22,7 +20,7 @@ interface Folder {
   readonly devicesPath: string;
 }
 
-/** A node of the place `home`. */
+/** A node in the `home` installation mode. */
 export interface SupervisedFolder extends Folder {
   readonly keeper: 'supervisor';
   readonly supervisorSocket: string;
@@ -31,7 +29,7 @@ export interface SupervisedFolder extends Folder {
   readonly userUnit: string | null;
 }
 
-/** A node of the place `system`. */
+/** A node in the `system` installation mode. */
 export interface UnitFolder extends Folder {
   readonly keeper: 'systemd';
   readonly unit: string;
@@ -107,7 +105,7 @@ export async function openNodeFolder(place: HostPaths, nodeId: string): Promise<
   };
 }
 
-/** Each is read for every sample, and rarely changes. Keyed by path. */
+/** A cache by path: each configuration is read for every sample, and rarely changes. */
 const parsedConfigs = new Map<string, { readonly text: string; readonly config: z.infer<typeof nodeConfigSchema> }>();
 
 export async function readConfig(path: string) {

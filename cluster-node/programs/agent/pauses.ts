@@ -88,7 +88,7 @@ export function pauseOfProcess(pid: number): ActiveFault | null {
   return held && activeOf(held);
 }
 
-/** Ends the node's pause, even one that is about to begin; false when there is none, or not the one that is named. */
+/** Ends the node's pause, even if it is only about to begin. False if there is no pause, or its ID is not `faultId`. */
 export async function endPause(folder: NodeFolder, faultId?: string): Promise<boolean> {
   const abandoned = await endAbandoned(folder);
   if (abandoned && (faultId ?? abandoned.faultId) === abandoned.faultId) return true;

@@ -24,10 +24,10 @@ import { nodeServiceOf } from './service.ts';
 
 /** A character of a sample takes one byte, and any other character at most three. */
 const PAGE_LENGTH = MAX_AGENT_LINE_BYTES / 4;
-/** The log is searched for this many ends of a page, the newest ones. */
+/** The node's logs are searched for the reasons of at most this many process exits per page, the newest exits. */
 const SEARCHED_ENDS = 4;
 const SEARCHED_LINES = 300;
-/** The record is worth more than the log, which may be on a disk that hangs. */
+/** The flight record matters more than the logs, which may be on a hanging disk. */
 const SEARCH_MS = 2000;
 /** A node that was back this soon after a stop had no start that failed. */
 const PLAIN_RESTART_MS = 2000;
@@ -41,7 +41,7 @@ const reads = new KeyedQueue();
 const CACHE_MS = 30_000;
 const caches = new Map<string, { readonly cache: FileCache; readonly expiry: NodeJS.Timeout }>();
 
-/** Otherwise V8 keeps much of the host's memory for the garbage of reading, and for its optimizing compiler. */
+/** Without these flags, V8 holds much of the host's memory for garbage from reading, and for its optimizer. */
 const SMALL_HEAP = ['--semi-space-growth-factor=1', '--heap-growing-percent=30', '--optimize-for-size', '--no-opt'];
 
 function cacheOf({ dataDir }: NodeFolder): FileCache {
@@ -92,7 +92,7 @@ async function readPage(folder: NodeFolder, request: RecordingRequest): Promise<
   return { ...page, events, lastRun: ended };
 }
 
-/** null: its process is still there, or the record does not say. */
+/** null: the run's process is still alive, or the flight record does not say. */
 async function endOfNewestRun(folder: NodeFolder): Promise<NodeRunEnd | null> {
   const { state, pid, exitReason, systemError } = await nodeServiceOf(folder).state();
   const lastRun = state === 'unknown' ? null : await readLastRun(folder.dataDir);
@@ -103,7 +103,7 @@ async function endOfNewestRun(folder: NodeFolder): Promise<NodeRunEnd | null> {
   return withLog(folder, lastRun, { atUnixMs, known: exitReason ? [{ exitReason, systemError, atUnixMs }] : [] });
 }
 
-/** `known`: exits that the service manager tells of. */
+/** `known`: exits that the service manager reports. */
 async function withLog(
   folder: NodeFolder,
   end: NodeRunEnd,

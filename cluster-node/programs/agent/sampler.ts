@@ -1,6 +1,6 @@
 /**
- * Once per interval: host, service and node figures in one sample, and the nodes' new events. Rounds never overlap: one that
- * takes long makes the next one late. A node that does not answer in time has no figures in this round, never old ones.
+ * Once per interval: host, service and node figures in one sample, and the nodes' new events. Rounds never overlap: a
+ * slow round delays the next. A node that does not answer in time has no figures in this round, never old ones.
  */
 import { stat } from 'node:fs/promises';
 import { cgroupShortageOf } from '../../monitoring/metrics/cgroup-pressure.ts';
@@ -177,7 +177,7 @@ export class AgentSampler {
   }
 }
 
-/** Adds what a node that gave no sample is doing: in its own words while it starts, else as its use of the CPU. */
+/** For a node that gave no sample, adds its activity: its reported startup progress, or else its CPU usage. */
 function withWork(service: ServiceState, refusal: CallError | null): ServiceState {
   if (refusal?.kind === 'starting')
     return { ...service, reason: service.reason ?? refusal.message, work: refusal.work };

@@ -1,4 +1,4 @@
-/** Tells a busy process from a stalled one by its state and its CPU time (proc(5), `stat`). */
+/** Distinguishes a busy process from a stalled process by its state and its CPU time (proc(5), `stat`). */
 import { setTimeout as pause } from 'node:timers/promises';
 import { ProgressTimeout } from '../../shared/basics/progress-timeout.ts';
 import { readProc } from '../../monitoring/metrics/read-proc.ts';
@@ -17,7 +17,7 @@ export async function isUsingCpu(pid: number, forMs: number): Promise<boolean> {
 
 interface Working {
   readonly pids: readonly (number | undefined)[];
-  /** Waiting for a disk counts too. A disk that hangs looks the same, so this is only for waits that end anyway. */
+  /** Disk waits count as busy too. A hanging disk looks the same, so use this only for waits with an upper limit. */
   readonly orDisk?: boolean;
 }
 
@@ -41,7 +41,7 @@ export function takeSlowWaitFlag(): boolean {
   return was;
 }
 
-/** Asks until `isDone`. False if the patience with these processes ends first. */
+/** Polls until `isDone`. False if the timeout, which is extended while these processes are busy, expires first. */
 export async function pollUntil(
   isDone: () => boolean,
   limitMs: number,

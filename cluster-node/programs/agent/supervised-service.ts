@@ -144,7 +144,7 @@ async function endOutdatedSupervisor(folder: SupervisedFolder): Promise<void> {
   if (wanted === undefined || wanted === status.programId || supervisor === null) return;
   appendSupervisorLine(folder.logPath, 'info', `replacing the supervisor with ${wanted}`);
   signalProcess(supervisor, 'SIGKILL');
-  // Its socket and its lock stay open until its last thread has ended.
+  // The supervisor's socket and lock stay open until its last thread has ended.
   const deadline = performance.now() + agentTimeoutsMs.stop;
   for (;;) {
     const answer = await askIfThere(folder, 'status', agentTimeoutsMs.answerInSample).catch(() => status);
@@ -253,7 +253,7 @@ async function waitUntilAnswering(
     const why = status === null ? whyNoSupervisor() : null;
     if (why !== null) throw await startFailure(folder, why, { kind: 'failed' });
     if (performance.now() > deadline) {
-      // It may have to wait for a snapshot from a peer, and says so.
+      // The node may have to wait for a snapshot from a peer, and reports that.
       if (status && admin) return { ...stateOfStatus(folder, status), reason: admin.starting };
       // A long log takes time to read; the admin socket opens only afterwards.
       const pid = status?.state === 'running' ? status.node?.pid : undefined;

@@ -34,7 +34,7 @@ const ASK_NODE_INTERVAL_MS = 100;
 /** systemd may have given up on a unit whose process does not exit, for example on a hanging disk. */
 const ASK_OF_RUNNING_INTERVAL_MS = 10_000;
 const REASON_LINES = 5;
-/** Reaches back over the beginning of the next run. */
+/** Enough journal lines to find an exit behind the first lines of the next run. */
 const EXIT_LINES = 30;
 const FAILURE_LINES = 12;
 
@@ -60,7 +60,7 @@ interface SeenRunning {
 /** Units last seen running. While the process lives the unit almost always still runs, so systemd need not be asked every second. */
 const running = new Map<string, SeenRunning>();
 
-/** Units last seen between two tries. systemd forgets how a run ended as soon as it starts the next. */
+/** Units last seen between two start attempts. systemd forgets how a run ended as soon as it starts the next. */
 const failing = new Map<string, Omit<SeenRunning, 'process'>>();
 
 async function serviceState(folder: UnitFolder, timeoutMs = agentTimeoutsMs.answer): Promise<ServiceState> {
@@ -125,7 +125,7 @@ async function whyDown(folder: UnitFolder, status: UnitStatus): Promise<Partial<
   };
 }
 
-/** systemd tells a kill for memory from any other only with control groups of version 2, which RHEL 8 does not use. */
+/** systemd recognizes an out-of-memory kill only with cgroup v2, which RHEL 8 does not use. */
 async function endForMemory({ dataDir }: UnitFolder): Promise<Pick<ServiceState, 'reason' | 'exitReason'> | null> {
   const end = await withTimeout(lastRunIn(dataDir), agentTimeoutsMs.diskInSample, null);
   return end?.dataDir === dataDir && end.way === 'outOfMemory'
@@ -138,7 +138,7 @@ const lastRunIn = singleFlight(async (dataDir: string) => ({
   ...(await readLastRun(dataDir).catch(() => null)),
 }));
 
-/** For an agent that has not seen the unit between two tries. Empty: no run has just failed. */
+/** Why the unit was restarted, if the agent did not see it between two attempts. Empty: no run has just failed. */
 async function whyTriedAgain(folder: UnitFolder, status: UnitStatus): Promise<Partial<ServiceState>> {
   const exit = lastExitIn(await tailOf(folder, status));
   if (exit === undefined || exit.exitReason === 'stopped' || Date.now() - exit.atUnixMs > RESTART_ATTEMPT_MS) return {};
@@ -203,7 +203,7 @@ async function waitUntilAnswering(folder: UnitFolder, before: Before): Promise<S
     if (state === 'running' && admin?.starting === null) return serviceStateOf(folder.nodeId, folder.unit, status);
     if (performance.now() > deadline) {
       const running = serviceStateOf(folder.nodeId, folder.unit, status);
-      // It may have to wait for a snapshot from a peer, and says so.
+      // The node may have to wait for a snapshot from a peer, and reports that.
       if (admin?.starting) return { ...running, reason: admin.starting };
       // A long log takes time to read; the admin socket opens only afterwards.
       if (mainPid !== null && mainPid === firstPid && (await isUsingCpu(mainPid, WORKING_FOR_MS)))

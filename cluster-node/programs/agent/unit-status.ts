@@ -25,7 +25,7 @@ export interface UnitStatus {
   readonly state: 'absent' | 'stopped' | 'starting' | 'running' | 'stopping' | 'restarting' | 'failed';
   readonly mainPid: number | null;
   readonly restarts: number;
-  /** Why it is not running, or what it is doing while it starts. */
+  /** Why the node is not running, or what it is doing while it starts. */
   readonly reason: string | null;
   readonly exitReason: ExitReason | undefined;
   /** Identifies one run of the unit; empty before the first. */
@@ -62,7 +62,7 @@ function afterEqual(line: string): string {
 
 function stateOf(of: Shown): UnitStatus['state'] {
   const sub = of('SubState');
-  // Since systemd 254 also "auto-restart-queued", and "failed-before-auto-restart" for a moment.
+  // Since systemd 254, this also matches "auto-restart-queued" and the brief "failed-before-auto-restart".
   if (sub.includes('auto-restart')) return 'restarting';
   // The node has crashed, and the unit is logging its exit.
   if (sub === 'stop-post' && of('Result') !== 'success') return 'restarting';
@@ -103,7 +103,7 @@ function whyDown(of: Shown): Down {
   return byResult[result] ?? ['unknown', `systemd says: ${result || 'nothing'}`];
 }
 
-/** Reads one of systemd's own lines in the unit's journal. null: it tells of no exit with an error. */
+/** Reads one of systemd's own lines in the unit's journal. null: the line reports no exit with an error. */
 export function exitInJournal(line: string): ExitReason | null {
   const code = /: Main process exited, code=exited, status=(\d+)/.exec(line)?.[1];
   if (code !== undefined) return whyExited(Number(code))[0];

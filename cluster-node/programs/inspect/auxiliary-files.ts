@@ -1,4 +1,4 @@
-/** Reads and checks the rest of a data folder besides the log: snapshots, and the notes that a start acts on. */
+/** Reads and checks the rest of a data folder besides the log: snapshots, and the state files that a start acts on. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
@@ -17,15 +17,15 @@ import { verifySnapshotFile } from '../../storage/snapshot-file.ts';
 export interface SnapshotReport {
   readonly file: string;
   readonly sizeBytes: number;
-  /** According to the file's name. */
+  /** The slot in the file's name. */
   readonly slot: Slot;
   /** Digest of the machine's state in the snapshot; null when the file is damaged. */
   readonly sha256: string | null;
-  /** What is wrong with it; null: nothing. */
+  /** What is wrong with the snapshot; null if it is intact. */
   readonly damage: string | null;
 }
 
-/** A note that exists: its contents, or what is wrong with it. */
+/** An existing metadata file: its contents, or what is wrong with it. */
 export type MetadataFileReport<T> =
   | { readonly contents: T; readonly damage: null }
   | { readonly contents: null; readonly damage: string };
@@ -60,7 +60,7 @@ export async function inspectAuxiliaryFiles(dataDir: string, clusterId: string |
   };
 }
 
-/** What the next start would do about it, in words; `firstSlot` is that of the log. */
+/** Describes how the next start would handle these files. `firstSlot` is the log's first slot. */
 export function auxiliaryFileProblems(
   { snapshots, knownDisks, quarantine }: AuxiliaryFilesReport,
   firstSlot: Slot,
@@ -93,7 +93,7 @@ async function snapshotReport(
     return { ...found, slot, sha256: info.sha256, damage: null };
   } catch (error) {
     if (error instanceof DataDamagedError) return damagedBy(error.message);
-    // Superseded by a newer one meanwhile.
+    // A newer snapshot has replaced the file meanwhile.
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
     throw error;
   }

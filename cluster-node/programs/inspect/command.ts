@@ -46,7 +46,7 @@ export async function runInspect(argv: readonly string[]): Promise<number> {
   return exitCodes[report.verdict];
 }
 
-/** A pipe takes only so much at once, and the process ends right after this. */
+/** Waits for the write, because a pipe's buffer is limited and the process exits right afterwards. */
 function print(output: string): Promise<unknown> {
   // A reader such as `head` may leave early.
   process.stdout.on('error', () => undefined);

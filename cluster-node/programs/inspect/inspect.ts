@@ -107,7 +107,7 @@ function withTroubles(judgement: Judgement, troubles: readonly string[]): Judgem
   return { ...judgement, verdict: 'faulty', reason: [judgement.reason, ...troubles].join('; ') };
 }
 
-/** Why nothing of the folder can be read; null: it can. */
+/** Why the folder cannot be read at all; null if it is readable. */
 function flawOf(dataDir: string): string | null {
   try {
     checkFileTypes(dataDir);
@@ -229,7 +229,7 @@ class Range {
   }
 }
 
-/** Whether a running node holds the folder: read from its note, not by taking its lock. */
+/** The pid of the running node that holds the folder. It is read from a file, without taking the lock. */
 export function dataFolderOwnerPid(dataDir: string): number | null {
   try {
     const handle = openSync(join(dataDir, 'lock-owner'), 'r');

@@ -13,7 +13,7 @@ export async function writeSeedFile(
   path: string,
 ): Promise<Omit<SalvagedSnapshot, 'revision' | 'keys'>> {
   const { slot } = view;
-  // Whoever begins with this file has another identity and other members.
+  // A cluster that starts from this file has another identity and other members.
   const encoder = new SnapshotEncoder({ clusterId: '', slot, configuration: new Uint8Array(0) });
   const hash = createHash('sha256');
   const file = await open(path, 'w', 0o600);

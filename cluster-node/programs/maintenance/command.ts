@@ -1,4 +1,4 @@
-/** `synod-node maintenance`: takes and releases this host's turn through its own nodes, with no console. */
+/** `synod-node maintenance`: takes and releases this host's maintenance lock through its own nodes, with no console. */
 import { homedir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -84,7 +84,7 @@ export async function runMaintenance(argv: readonly string[]): Promise<number> {
   return end('done', `This host is in maintenance for ${formatDuration(order.for)} and may go down during that time.`);
 }
 
-/** A string says what is wrong. */
+/** Returns an error message as a string if the arguments are invalid. */
 function orderIn([command, ...args]: readonly string[]): Order | string {
   if (command !== 'enter' && command !== 'exit') return 'Specify enter or exit.';
   const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;

@@ -1,4 +1,4 @@
-/** The one turn that this node has granted, and the turns that it knows to have ended. Both survive a restart. */
+/** The maintenance lock that this node has granted, and the locks known to have ended. Both survive a restart. */
 import * as z from 'zod';
 import { type MaintenanceLock, maintenanceLockSchema } from '../../shared/contract/services/maintenance.ts';
 
@@ -28,7 +28,7 @@ export class MaintenanceLockFile {
     this.#parts = parts;
     const note = noteIn(parts.kept);
     this.#ended = note?.ended ?? [];
-    // The clock may have been set back since.
+    // The clock may have been set back since the file was written.
     if (note?.turn) this.#hold(note.turn, note.turn.remainingMs - Math.max(0, parts.unixMs() - note.atUnixMs));
   }
 
@@ -43,7 +43,7 @@ export class MaintenanceLockFile {
     return this.#ended.includes(lockId);
   }
 
-  /** True once the grant is on disk. It lasts at least as long as a turn that it replaces. */
+  /** True once the grant is on disk. It lasts at least as long as a lock that it replaces. */
   async grant(wanted: MaintenanceLock, replaces: readonly string[] = []): Promise<boolean> {
     const held = this.turn ?? wanted;
     if (![wanted.turnId, ...replaces].includes(held.turnId) || this.hasEnded(wanted.turnId)) return false;
@@ -74,7 +74,7 @@ export class MaintenanceLockFile {
   }
 }
 
-/** A node whose note is damaged learns the turn from the others. */
+/** A node whose lock file is damaged learns of the lock from its peers. */
 function noteIn(text: string | null) {
   try {
     return noteSchema.parse(JSON.parse(text ?? ''));

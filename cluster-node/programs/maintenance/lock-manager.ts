@@ -1,9 +1,10 @@
 /**
- * Takes and releases the cluster's turn for maintenance or a planned stop. A node has the turn once a majority of the voters, itself not
- * counted, has granted it on disk. Each grants one turn at a time, so two nodes never have it together. The same majority
- * proves that it works, and is the quorum that remains.
+ * Takes and releases the cluster's lock for maintenance or a planned stop. A node has the lock once a majority of the
+ * voters, itself not counted, has granted it on disk. Each voter grants one lock at a time, so two nodes never have it
+ * together. The same majority proves that it works, and is the quorum that remains.
  *
- * The turn is not in the log: clients never see it, a full quota does not block it, and earlier releases need not execute it.
+ * The lock is not in the log: clients never see it, a full quota does not block it, and earlier releases need not
+ * execute it.
  */
 import { type Configuration, type Member, majorityOf } from '../../shared/contract/cluster/configuration.ts';
 import type {
@@ -30,7 +31,7 @@ export interface MaintenanceLockManagerParts {
   readonly send: (to: number, message: MaintenanceLockMessage) => void;
   /** Whether this node votes and has caught up. */
   readonly works: (isStop: boolean) => Promise<boolean>;
-  /** 0: none. */
+  /** The leader's member slot; 0: none. */
   readonly leader: () => number;
   readonly stepDown: () => void;
   readonly newId: () => string;
@@ -38,9 +39,9 @@ export interface MaintenanceLockManagerParts {
 
 export const LOCK_REPLY_TIMEOUT_MS = 3000;
 const TELL_MS = 1000;
-/** A turn near its end is not passed on, or the nodes would keep it alive between them. */
+/** A lock that is about to expire is not passed on, or the nodes would keep it alive between them. */
 const MIN_REPORTED_MS = 5000;
-/** Each hand-over makes writes wait, also one that fails. */
+/** Each hand-over delays writes, even if it fails. */
 const STEP_DOWN_AGAIN_MS = 10_000;
 const LEADER_POLLS = 50;
 const LEADER_POLL_MS = 100;
@@ -56,7 +57,7 @@ export class MaintenanceLockManager {
     this.#parts = parts;
   }
 
-  /** The turn for maintenance. That of a stop concerns only those who ask for another. */
+  /** The lock, if it is held for maintenance. A lock for a planned stop matters only to other lock requests. */
   get turn(): MaintenanceLock | null {
     const { turn } = this.#parts.note;
     return turn?.isStop ? null : turn;
@@ -67,7 +68,7 @@ export class MaintenanceLockManager {
     return this.#member(this.turn?.nodeId)?.memberSlot ?? 0;
   }
 
-  /** For a node that has the turn, this checks again that it may go down, and extends the turn. */
+  /** For a node that has the lock, this checks again that it may go down, and extends the lock. */
   take(nodeId: string, { forMs, allowsDegraded, isStop }: LockRequest): Promise<LockResult> {
     const { cluster, configuration, newId, leader } = this.#parts;
     return this.#alone(nodeId, async (member) => {
@@ -78,14 +79,14 @@ export class MaintenanceLockManager {
         );
       // A frozen member must not delay each stop of the others.
       const isEnough = isStop ? (answers: LockReplies) => judge(answers) === null : undefined;
-      // Asking first keeps a host that only waits from writing to disks and from silencing anything.
+      // Query before requesting grants, so that a host that must wait causes no disk writes and silences no alerts.
       const before = await this.#ask({ isStop }, isEnough);
       const obstacle = judge(before);
       if (obstacle) return obstacle;
       const held = heldLocksIn(this.#current(before)).filter((lock) => !lock.isStop);
       const replaces = heldLocksIn(before).map(({ turnId }) => turnId);
       const remainingMs = Math.max(forMs, ...held.map((lock) => lock.remainingMs));
-      // An extension gets a new id: the call that began the turn may still fail on another node, and then ends its id.
+      // An extension gets a new id: the call that began the lock may still fail on another node, and then ends its id.
       const grant = { turnId: newId(), nodeId, remainingMs, ...(isStop && held.length === 0 && { isStop }) };
       const led = leader() === member.memberSlot;
       let refusal = judge(await this.#ask({ grant, replaces, isStop }, isEnough));
@@ -97,14 +98,14 @@ export class MaintenanceLockManager {
     });
   }
 
-  /** Without the turns that have ended. A node that was down at the end of its own still names it. */
+  /** Removes ended locks from the replies. A node that was down when its own lock ended still reports that lock. */
   #current(answers: LockReplies): LockReplies {
     const isOver = (lock: MaintenanceLock | null) => lock !== null && this.#parts.note.hasEnded(lock.turnId);
     return new Map([...answers].map(([slot, one]) => [slot, isOver(one.turn) ? { ...one, turn: null } : one]));
   }
 
   async release(nodeId: string, isForced: boolean, onlyLockId?: string): Promise<LockResult> {
-    // This splits no grants, and must not fail because another call is waiting for this very turn.
+    // This splits no grants, and must not fail because another call is waiting for this very lock.
     if (isForced && onlyLockId !== undefined) {
       await this.#end([onlyLockId], this.#isMajority);
       return { kind: 'done', isChanged: true };
@@ -139,7 +140,7 @@ export class MaintenanceLockManager {
     }
   }
 
-  /** Keeps leadership away from a node in maintenance, and tells members that have missed a turn's beginning or end. */
+  /** Keeps leadership away from a node in maintenance, and notifies members that missed a lock's start or end. */
   tick(nowMs: number): void {
     const { self, leader, stepDown, note } = this.#parts;
     const { turn } = note;

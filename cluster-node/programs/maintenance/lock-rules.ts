@@ -1,4 +1,4 @@
-/** Whether a node may go down, by what the members have just answered. */
+/** Decides from the members' latest replies whether a node may go down. */
 import {
   type Configuration,
   type Member,
@@ -32,7 +32,7 @@ export function lockRefusalOf(
 
   const rival = heldLocksIn(answers).find(({ nodeId }) => nodeId !== member.nodeId);
   const held = rival && heldBy(rival, { cluster, configuration });
-  // A stop may be accepted beside a maintenance, so it must hear first whether the quorum remains.
+  // A stop may be allowed during maintenance, so its caller must first learn whether a quorum remains.
   if (held && (!isStop || rival.isStop)) return held;
 
   const missing = others.filter(({ memberSlot }) => !answers.get(memberSlot)?.works);

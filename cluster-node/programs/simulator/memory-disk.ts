@@ -1,6 +1,6 @@
 /**
  * One node's disk as a list of records of which a prefix is synced. A crash keeps that prefix and, by chance, some of
- * what followed, since a record may reach the platter without anyone having been told.
+ * what followed, since a record may reach the platter before the sync completes.
  */
 import type { Random } from '../../shared/basics/random.ts';
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
@@ -27,7 +27,7 @@ export class MemoryDisk {
     this.unsynced.push({ sequence, record });
   }
 
-  /** The first `count` records that are not durable yet become so; returns them. */
+  /** Makes the first `count` unsynced records durable, and returns them. */
   sync(count: number): readonly WrittenRecord[] {
     const synced = this.unsynced.splice(0, count);
     for (const { record } of synced) if (record !== null) this.keep(record);

@@ -41,7 +41,7 @@ export class Scheduler {
   }
 }
 
-/** What happens next in virtual time; events of one moment happen in the order in which they were scheduled. */
+/** What happens next in virtual time; events with the same time happen in the order in which they were scheduled. */
 interface Event {
   readonly atMs: number;
   readonly order: number;

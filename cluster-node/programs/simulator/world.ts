@@ -27,7 +27,7 @@ export interface ClientOperation {
   readonly calledAtMs: number;
   /** null while the outcome is unknown, which may be for ever. */
   returned: { readonly atMs: number; readonly value: number } | null;
-  /** It certainly had and will have no effect. */
+  /** The request certainly had and will have no effect. */
   isRefused: boolean;
 }
 

@@ -29,7 +29,7 @@ export const supervisorStatusSchema = z.object({
   reason: z.string().nullable(),
   exitReason: exitReasonSchema.optional(),
   systemError: systemErrorSchema,
-  /** The process is young, and those before it ended at once. This tells of the last of them. */
+  /** The previous exit, if the process has just started and its predecessors exited immediately. */
   triedAfter: z.object({ exitReason: exitReasonSchema, systemError: systemErrorSchema }).optional(),
 });
 export type SupervisorStatus = z.infer<typeof supervisorStatusSchema>;

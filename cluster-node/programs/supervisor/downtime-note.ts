@@ -18,7 +18,7 @@ const noteSchema = z.object({
   fault: nodeFaultSchema,
   /** The process that received the fault. */
   node: processIdentitySchema,
-  /** Both by `hostClockMs`. */
+  /** Both times are measured with `hostClockMs`. */
   fromMs: z.number(),
   untilMs: z.number(),
 });
@@ -33,7 +33,7 @@ export function downtimePathOf(firstStartPath: string): string {
   return join(dirname(firstStartPath), nodeLayout.downtime);
 }
 
-/** null: there is no valid note. An unreadable note never keeps a node down. */
+/** null: there is no valid downtime file. An unreadable file never keeps a node down. */
 export function readDowntime(path: string): Promise<DowntimeRecord | null> {
   return readFile(path, 'utf8')
     .then(inForce)

@@ -89,7 +89,7 @@ export class DowntimeFault implements DowntimePort {
     }
   }
 
-  /** Returns the note, and removes it if it is no longer valid. */
+  /** Returns the downtime record, and removes it if it is no longer valid. */
   #note(): DowntimeRecord | null {
     const note = readDowntimeSync(this.#options.notePath);
     if (note?.node.bootId === currentBootId()) return note;

@@ -6,7 +6,7 @@ import { systemErrorSchema } from '../../shared/contract/common/system-error.ts'
 const fatalLogLineSchema = z.object({ exitCode: z.number(), systemError: systemErrorSchema });
 export type FatalLogLine = z.infer<typeof fatalLogLineSchema>;
 
-/** null: it is another line. */
+/** null: the line is not a fatal error line. */
 export function readFatalLine(line: string): FatalLogLine | null {
   return tryParseJson(fatalLogLineSchema, line);
 }

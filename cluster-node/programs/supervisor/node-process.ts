@@ -30,7 +30,7 @@ import { readFatalLine } from './fatal-line.ts';
 
 /** Polling interval for an adopted node, which is not a child of this process. */
 const ADOPTED_POLL_MS = 100;
-/** The kernel counts its kills for the whole host, so only one within this time is taken to be the node's. */
+/** The kernel counts OOM kills for the whole host, so only a kill within this time is attributed to the node. */
 const OOM_POLL_MS = 60_000;
 const REASON_LINES = 5;
 /** Temporary reasons why a process could not be started: out of memory, processes or file descriptors. */
@@ -172,7 +172,7 @@ export class NodeProcessManager {
   }
 
   #begin(identity: ProcessIdentity, ended: Promise<void>, exit: () => Pick<NodeExit, 'code' | 'signal'>): void {
-    // The kernel counts before the process ends, so the reading before the last one is compared.
+    // The kernel counts an OOM kill before the process ends, so compare with the second to last reading.
     let oomKills = [oomKillsNow(), oomKillsNow()];
     const checking = setInterval(() => (oomKills = [...oomKills.slice(1), oomKillsNow()]), OOM_POLL_MS / 2).unref();
     const life: Life = {

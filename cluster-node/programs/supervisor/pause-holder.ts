@@ -13,11 +13,11 @@ import { currentBootId, identifyProcess, isAlive, type ProcessIdentity, signalPr
 /** How often the holder checks that the node still exists. */
 const POLL_INTERVAL_MS = 500;
 
-/** The exit code if the pause's note cannot be written: the node was not stopped. */
+/** The exit code if the pause file cannot be written: the node was not stopped. */
 export const PAUSE_NOT_SAVED_EXIT_CODE = 3;
 
 export interface PauseRequest extends Omit<HeldPause, 'holder'> {
-  /** Where the node's supervisor finds the note; null: systemd runs the node. */
+  /** Where the node's supervisor finds the pause file; null: systemd runs the node. */
   readonly nodeDir: string | null;
 }
 
@@ -102,7 +102,7 @@ function pauseOfCommandLine(pid: string): PauseRequest | null {
     const at = words.indexOf('pause');
     return at === -1 || !isOfThisUser(pid) ? null : parsePause(words.slice(at + 1));
   } catch {
-    // It ended meanwhile, or it belongs to another user.
+    // The process ended meanwhile, or it belongs to another user.
     return null;
   }
 }

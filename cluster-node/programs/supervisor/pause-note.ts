@@ -1,7 +1,7 @@
 /**
- * A pause's note in the node's run folder. The pause's holder may be killed, and a stopped node cannot resume itself,
- * so the note tells its supervisor to resume it. Without a note, somebody else has stopped the node (a debugger, say),
- * and it stays stopped.
+ * The pause file in the node's run folder. The pause's holder may be killed, and a stopped node cannot resume itself,
+ * so the file tells its supervisor to resume it. Without the file, somebody else has stopped the node (a debugger,
+ * say), and it stays stopped.
  */
 import { readFileSync, rmSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -39,14 +39,14 @@ export function writePauseFile(nodeDir: string, pause: HeldPause): void {
   replaceJson(notePath(nodeDir), pause);
 }
 
-/** Leaves the note of another pause, which may have begun meanwhile. */
+/** Keeps the file if it belongs to another pause, which may have begun meanwhile. */
 export function removePauseFile(nodeDir: string, { holder }: Pick<HeldPause, 'holder'>): void {
   const path = notePath(nodeDir);
   try {
     const noted = tryParseJson(heldPauseSchema, readFileSync(path, 'utf8'))?.holder;
     if (noted?.pid === holder.pid && noted.startTime === holder.startTime) rmSync(path, { force: true });
   } catch {
-    // There is no note, or the disk failed. A leftover note whose processes have ended is harmless.
+    // There is no pause file, or the disk failed. A leftover file whose processes have ended is harmless.
   }
 }
 

@@ -29,7 +29,7 @@ export const defaultRestartPolicy: RestartPolicy = {
 export interface NodeExit {
   readonly code: number | null;
   readonly signal: string | null;
-  /** The kernel has counted a kill for lack of memory at that moment. */
+  /** The kernel counted an out-of-memory kill at the time of the exit. */
   readonly isOutOfMemory?: boolean;
   readonly livedMs: number;
   /** The operator asked for this exit: it says nothing about the node's health. */
@@ -46,7 +46,7 @@ export type RestartDecision =
     }
   | { readonly kind: 'giveUp'; readonly why: string };
 
-/** Follows the description of an exit after which the node is left down. */
+/** The text that follows the description of an exit after which the node is left down. */
 export function whyLeftDown(code: number): string {
   return code === nodeExitCodes.invariantViolated
     ? ' and stays down until an operator starts it'
@@ -63,7 +63,7 @@ export function decideRestart(policy: RestartPolicy, fastExits: number, exit: No
   return restartAfterFastExit(policy, fastExits + 1, why);
 }
 
-/** `inARow` counts this one too; `why` says how it ended or why it could not be started. */
+/** `inARow` includes this exit; `why` says how the process ended or why it could not be started. */
 export function restartAfterFastExit(policy: RestartPolicy, inARow: number, why: string): RestartDecision {
   const afterMs = inARow === 1 ? 0 : Math.min(policy.firstPauseMs * 2 ** (inARow - 2), policy.longestPauseMs);
   const isFailing = inARow >= policy.failingFrom;
@@ -81,5 +81,5 @@ export function describeExit(exit: Pick<NodeExit, 'code' | 'signal' | 'isOutOfMe
   return `the node exited with code ${exit.code}${name === 'unknown' ? '' : ` (${name})`}`;
 }
 
-/** A start that has lasted longer than this is not just the next failure. */
+/** A process that has run for longer than this no longer counts as just another failing attempt. */
 export const RESTART_ATTEMPT_MS = 6_000;

@@ -60,7 +60,7 @@ async function searchProcessTable(nodeDir: string): Promise<ProcessIdentity | nu
     try {
       if ((await readFile(`/proc/${entry}/cmdline`, 'utf8')).endsWith(wanted)) return identifyProcess(Number(entry));
     } catch {
-      // It ended while we were looking, or it is another user's: not ours either way.
+      // The process has ended meanwhile, or belongs to another user. Either way, it is not this node.
     }
   }
   return null;

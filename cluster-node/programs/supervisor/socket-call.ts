@@ -27,7 +27,7 @@ export interface SocketCall<R extends z.ZodType> {
   readonly call: string;
   readonly params: unknown;
   readonly result: R;
-  /** For the connection, and again for the complete answer. */
+  /** The timeout for connecting, and again for the complete answer. */
   readonly timeoutMs: number;
 }
 

@@ -88,7 +88,7 @@ async function serveUntilStopped(nodeDir: string, socketPath: string, keeper: No
     kill: () => ({ killedPid: keeper.kill() }),
     stop,
   });
-  // In the same turn as listening begins, so that no call comes in between.
+  // Runs in the event loop iteration in which listening begins, so that no call comes in between.
   if (leftRunning) keeper.adopt(leftRunning);
   else keeper.start();
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => void stop());

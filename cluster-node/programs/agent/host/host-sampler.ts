@@ -42,7 +42,7 @@ interface Space {
   readonly inodesFree: number | null;
 }
 
-/** The mounts to report, and whether one holds data. */
+/** A mount to report, and whether it holds a node's data. */
 interface WatchedMount {
   readonly mount: proc.Mount;
   readonly holdsData: boolean;
@@ -56,7 +56,7 @@ export class HostSampler {
   #mounts: { readonly input: string; readonly watched: readonly WatchedMount[] } | null = null;
   readonly #findMounts = singleFlight(async () => {
     const [table, paths] = [readProc('self/mountinfo'), this.#folders.map(({ dataDir }) => dataDir)];
-    // The members of btrfs and ZFS change without a change of the table.
+    // The member devices of btrfs and ZFS can change without a change in the mount table.
     const input = [table, ...paths, Math.floor(performance.now() / DEVICES_INTERVAL_MS)].join();
     if (this.#mounts?.input === input) return this.#mounts.watched;
     const watched = await findMounts(proc.parseMounts(table), paths);
@@ -214,7 +214,7 @@ const IMAGES: ReadonlySet<string> = new Set(['squashfs', 'iso9660', 'erofs', 'cr
 
 type DataFolder = Pick<NodeFolder, 'dataDir' | 'devicesPath'>;
 
-/** Reads the devices of each node as the node does, with its memory of them. So they show also while it is down. */
+/** Reads each node's devices as the node does, from its saved device list, so they are shown even while it is down. */
 function nodeDevicesReader(): (folders: readonly DataFolder[]) => Promise<Devices[]> {
   const sources = { ...KERNEL_ROOTS, ask: storageTools() };
   const readNotes = singleFlight((folders: readonly DataFolder[]) =>

@@ -25,7 +25,7 @@ async function networksOf(text: string): Promise<string[]> {
   return found.map(({ address }) => plain(address));
 }
 
-/** As it stands in a packet: without a zone, and IPv4 as such. */
+/** The address as it appears in a packet: without a zone, and IPv4 not mapped to IPv6. */
 function plain(address: string): string {
   return remoteAddressOf({ remoteAddress: address.replace(/%.*/, '') });
 }

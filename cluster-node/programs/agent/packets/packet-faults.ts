@@ -1,7 +1,8 @@
 /**
  * The faults that the host's kernel holds. The kernel ends them (rules.ts); any later agent removes the idle table.
  *
- * Invariant: a table has a note. The note is written first and removed last, so a host without notes never runs nft.
+ * Invariant: every table has a state file. The file is written first and removed last, so a host without such files
+ * never runs nft.
  */
 import { execFile } from 'node:child_process';
 import { mkdir, readdir, readFile, rm, rmdir, stat, writeFile } from 'node:fs/promises';
@@ -33,7 +34,7 @@ const countersSchema = z.object({
   nftables: z.array(z.object({ counter: z.object({ table: z.string(), packets: z.number() }).optional() })),
 });
 
-/** `untilMs` is by `hostClockMs`. */
+/** `untilMs` is measured with `hostClockMs`. */
 const noteSchema = z.object({ fault: faultSchema, untilMs: z.number() });
 
 const queue = new KeyedQueue();
@@ -69,7 +70,7 @@ async function inject(
   return { faultId, fault, remainingMs: ttlMs, droppedMessages: 0, hasBitten: false };
 }
 
-/** Reads only the notes, which is cheap enough for each sample. */
+/** Reads only the state files, which is cheap enough for each sample. */
 export async function savedPacketFaults(node: NodeFolder): Promise<ActiveFault[]> {
   const faults: ActiveFault[] = [];
   for (const faultId of (await notedIds(node)) ?? []) {
@@ -104,7 +105,7 @@ function sweep(node: NodeFolder): Promise<boolean> {
   return remove(node, async (id) => !(await savedPacketFaults(node)).some(({ faultId }) => faultId === id));
 }
 
-/** False: none was meant. */
+/** False: no fault matched. */
 async function remove(node: NodeFolder, isMeant: (faultId: string) => Promise<boolean>): Promise<boolean> {
   const faultIds = await notedIds(node);
   if (faultIds === null) return false;
@@ -114,7 +115,7 @@ async function remove(node: NodeFolder, isMeant: (faultId: string) => Promise<bo
     wasAny = true;
     const { path, table } = placesOf(node, faultId);
     const isLoaded = (await countedPackets()).has(table);
-    // Asked again, because another agent may have been in the middle of writing the note.
+    // Check again, because another agent may have been in the middle of writing the state file.
     if (isLoaded ? !(await isMeant(faultId)) : await mayBeLoading(path)) continue;
     if (isLoaded) await deleteNftTable(table);
     await rm(path, { force: true });
@@ -129,7 +130,7 @@ async function mayBeLoading(path: string): Promise<boolean> {
   return written !== null && Math.abs(Date.now() - written.mtimeMs) < 2 * NFT_TIMEOUT_MS;
 }
 
-/** null: there is no folder for notes. */
+/** null: there is no folder for state files. */
 async function notedIds({ keeper, nodeId }: NodeFolder): Promise<string[] | null> {
   const names = keeper === 'systemd' ? await readdir(packetFaultsOf(nodeId).folder).catch(() => null) : null;
   return names?.filter((name) => /^f-[a-z0-9]{8}\.json$/.test(name)).map((name) => basename(name, '.json')) ?? null;
@@ -150,7 +151,7 @@ async function portsOf({ nodeDir, nodeId }: NodeFolder): Promise<OwnPorts> {
 export type OwnPorts = NodeAddresses & { readonly peerPort: number; readonly clientPort: number };
 
 /**
- * Which packets a fault means on this host. Another cluster here has other ports, or listens on other addresses.
+ * Which packets a fault affects on this host. Another cluster here has other ports, or listens on other addresses.
  * A link's packets are matched where they arrive: TCP notices at once what its own kernel drops.
  */
 export async function packetFlowsOf(
@@ -196,7 +197,7 @@ async function loadNftRules(text: string): Promise<void> {
   await runNft([text]);
 }
 
-/** Adding it first makes this succeed if another agent was faster. */
+/** Adding the table first makes this succeed if another agent was faster. */
 async function deleteNftTable(name: string): Promise<void> {
   await runNft([`add table inet ${name}; delete table inet ${name}`]);
 }

@@ -24,7 +24,7 @@ export interface PacketTable {
 }
 
 const DROP = 'counter name hits drop';
-/** A reset passes: it is how the other end rejects. */
+/** TCP resets are let through, because the other end uses them to reject. */
 const REJECT = 'tcp flags & rst == 0 counter name hits reject with tcp reset';
 
 function effectOf(fault: KernelFault): string {
@@ -48,7 +48,7 @@ function effectOf(fault: KernelFault): string {
   }
 }
 
-/** Throws if a network is malformed, so that nobody's text becomes a rule. */
+/** Throws if a network is malformed, so that input cannot inject a rule. */
 export function nftTableText({ name, fault, ttlMs, sshPort, paths }: PacketTable): string {
   const effect = effectOf(fault);
   const ssh = `{ ${[...new Set([22, sshPort])].join(', ')} }`;
@@ -72,7 +72,7 @@ export function nftTableText({ name, fault, ttlMs, sshPort, paths }: PacketTable
   ].join('\n');
 }
 
-/** One for each pair of networks of the same family. Older versions of nft refuse a set whose networks overlap. */
+/** One match per pair of networks of the same family. Older versions of nft refuse a set with overlapping networks. */
 function matchesOf({ from, to, end, port }: PacketFlow): string[] {
   const familyOf = (network: string) => (networkSchema.parse(network).includes(':') ? 'ip6' : 'ip');
   return from.flatMap((source) => {

@@ -57,7 +57,7 @@ function read(machine: KeyValueMachine, path: string, message: Buffer): Buffer {
     : Buffer.from(RangeResponse.encode(result.response).finish());
 }
 
-/** Skips the revisions that the store has. A missing one would hide a write from an undo, so that is fatal. */
+/** Skips the revisions that the store has. A missing revision would hide a write from an undo, so that is fatal. */
 function append(store: MvccStore, changes: readonly TailChange[]): void {
   for (const [revision, own] of Map.groupBy(changes, (change) => change.revision)) {
     if (revision <= store.revision) continue;

@@ -20,7 +20,7 @@ interface Executor {
   readonly apply: (slot: Slot, value: Uint8Array, segment: ArchivedSegment) => void;
   /** Called after at most a megabyte of entries. */
   readonly afterChunk: () => void;
-  /** Asked before each segment. */
+  /** Called before each segment. */
   readonly isDone: () => boolean;
 }
 
@@ -69,11 +69,11 @@ type Parts = AsyncGenerator<Uint8Array | null, void, void>;
 
 interface SegmentFile {
   readonly piece: NamedSegment;
-  /** Must be read to its end before the next piece. Throws an error that says what is wrong with the piece. */
+  /** Must be read to its end before the next segment. Throws an error that says what is wrong with the segment. */
   readonly bytes: AsyncIterable<Uint8Array>;
 }
 
-/** Reads fetched pieces. They are decrypted in memory only. */
+/** Reads fetched segments. They are decrypted in memory only. */
 async function* readSegmentFiles({
   files,
   identity,

@@ -1,4 +1,4 @@
-/** Executes pieces of the log on a snapshot up to a target, and writes the result as a seed. */
+/** Executes archived segments on a snapshot up to a target, and writes the result as a seed. */
 import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
 import { readSegmentName } from '../../../shared/contract/services/segments.ts';
 import { CLOCK_SKEW_LIMIT_MS, type ReplayJob, type ReplayOutcome } from '../../../shared/contract/services/replay.ts';
@@ -8,7 +8,7 @@ import { ReplayStopCondition } from './stop.ts';
 
 const SWEPT_AT_ONCE = 1 << 16;
 
-/** Throws only if this computer fails. `onProgress` hears the last slot that was executed. */
+/** Throws only if this computer fails. `onProgress` receives the last slot that was executed. */
 export async function replayArchive(job: ReplayJob, onProgress: (slot: Slot) => void): Promise<ReplayOutcome> {
   const { target } = job;
   const machine = await loadSnapshot(job.snapshot);

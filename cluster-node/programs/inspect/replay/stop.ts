@@ -1,6 +1,6 @@
 /**
- * Finds a target among entries, and keeps the state of that moment. The machine executes the entries after it too, so
- * that the checksum at the end of the piece covers the state that is kept.
+ * Finds a target among entries, and keeps the state at that point. The machine executes the entries after it too, so
+ * that the checksum at the end of the segment covers the state that is kept.
  */
 import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
 import { isConfigurationValue } from '../../../shared/contract/cluster/configuration.ts';
@@ -19,9 +19,9 @@ export interface ReplayState {
 }
 
 export class ReplayStopCondition {
-  /** No later entry can change the state that is kept, except one that sets wrong times back. */
+  /** No later entry can change the state that is kept, except a correction of wrong timestamps. */
   isFound = false;
-  /** Revisions without a time follow this one, and nothing tells whether they are before the target. */
+  /** The revisions after this one have no time, so it is unknown whether they are before the target. */
   unsureAfter: number | null = null;
   readonly #machine: KeyValueMachine;
   readonly #target: RestoreTarget;
@@ -72,7 +72,7 @@ export class ReplayStopCondition {
     if (this.isFound) this.#kept = stateOf(machine);
   }
 
-  /** Each node stamps its own commands, so one that makes no revision may be later than a revision after it. */
+  /** Each node stamps its own commands, so a command without a revision may be dated after the next revision. */
   #towardsTime(slot: Slot, value: Uint8Array, { atUnixMs, untilUnixMs }: { atUnixMs: number; untilUnixMs: number }) {
     const machine = this.#machine;
     const stampedAt = stampTimeOf(value);
@@ -99,7 +99,7 @@ function stateOf(machine: KeyValueMachine): ReplayState {
   return { view: machine.snapshot(), revision, keys, revisionAtUnixMs: stamps.of(revision)?.atUnixMs ?? null };
 }
 
-/** An expiry makes a revision for each lease with keys. Returns it without the leases after `revision`, or null if it ends before. */
+/** An expiry makes one revision per lease with keys. Returns its part up to `revision`; null if it ends earlier. */
 function partUpTo(machine: KeyValueMachine, { operation, ...envelope }: Command, revision: number): Uint8Array | null {
   if (operation.kind !== 'leaseEnd' || machine.revision + operation.request.length <= revision) return null;
   const { leases } = machine;

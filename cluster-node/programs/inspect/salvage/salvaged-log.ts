@@ -1,4 +1,4 @@
-/** Opens the log of a data folder for reading, without what a start insists on: an intact superblock, mark and end. */
+/** Opens a data folder's log for reading. Unlike startup, it requires no intact superblock, sync mark or log end. */
 import { closeSync, fstatSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
@@ -24,7 +24,7 @@ type Identity = z.infer<typeof identitySchema>;
 export interface SalvagedLog {
   /** null: no copy of the superblock is intact. */
   readonly identity: Identity | null;
-  /** null: it has no record that can be checked. */
+  /** null: the log has no record that can be checked. */
   readonly log: RecoveredLog | null;
   readonly troubles: string[];
   /** null: the log has no intact value for this slot. Fast for ascending slots. */
@@ -46,7 +46,7 @@ export function openSalvagedLog({ dataDir, stateDir }: SalvageSource): SalvagedL
     const mark = decodeSyncMark(bytesOf(join(dataDir, SYNC_MARK_FILE)), salt);
     const options = { salt, mark: mark ?? { upTo: 0, slot: 0 }, segmentBytes: productionLogSizes.segmentBytes };
     const found = recoverLog({ segments, read }, options);
-    // No record checks with the salt of another birth.
+    // With the salt of another incarnation, no record passes its checksum.
     if (identity === null && found.position.nextNumber === 1) continue;
     const amnesia = found.amnesia ?? (mark === null ? 'the original length of its log is unknown' : null);
     if (amnesia !== null) troubles.push(amnesia);
@@ -60,7 +60,7 @@ export function openSalvagedLog({ dataDir, stateDir }: SalvageSource): SalvagedL
   return { identity, log: null, troubles, entry: () => null };
 }
 
-/** One intact copy is enough, since nothing votes from it. */
+/** One intact copy is enough, since no node votes with this data. */
 function superblockIn(dataDir: string): Identity | null {
   const copies = ['superblock', FORMER_SUPERBLOCK].flatMap((name) => superblockCopies(bytesOf(join(dataDir, name))));
   return copies.flatMap(identityIn)[0] ?? null;

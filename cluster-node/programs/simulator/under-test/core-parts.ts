@@ -23,7 +23,7 @@ export function coreParts(given: Partial<CoreOptions> = {}) {
     peers.onHeartbeat(peer, heartbeat(view), out.nowMs);
     return peer;
   };
-  /** Its reply to a heartbeat of this node arrives now. */
+  /** The member's reply to a heartbeat of this node arrives now. */
   const reply = (member: MemberSlot, sequence = peers.sequence): void => {
     const message = { kind: 'heartbeatReply', sequence, promised: 0, decidedUpTo: 0, confirms: false } as const;
     peers.onReply(peers.meet(member, out.nowMs), message, out.nowMs);

@@ -43,14 +43,14 @@ export class DiskCluster extends SteppedCluster {
     return this.#disks.get(member) as OpenDisk;
   }
 
-  /** Throws if it does not run. */
+  /** Throws if the member is not running. */
   status(member: MemberSlot): CoreStatus {
     const process = this.processes.get(member);
     if (process === undefined) throw new Error(`member ${member} does not run`);
     return process.core.status(this.nowMs);
   }
 
-  /** A node with an empty disk, or again one that was here before. */
+  /** Starts a node with an empty disk, or restarts an earlier node. */
   start(member: MemberSlot): void {
     if (this.#disks.has(member)) return this.restart(member);
     this.#disks.set(member, new OpenDisk());

@@ -110,7 +110,7 @@ export class LoneCore {
   readonly core: PaxosCore;
   nowMs = 1000;
   lastRecord = 0;
-  /** The sequence of its latest heartbeat. */
+  /** The sequence of the core's latest heartbeat. */
   round = 0;
 
   constructor(
@@ -188,7 +188,7 @@ export class LoneCore {
     return this.give({ kind: 'propose', request: requestId(sequence), value: Buffer.from(text) });
   }
 
-  /** Makes it a candidate that is connected with all members, and whose own promise is durable. */
+  /** Makes the core a candidate that is connected with all members, and whose own promise is durable. */
   campaign(): this {
     this.hear(2, { kind: 'transferLeadership', ballot: this.ballot });
     this.sync();
@@ -196,14 +196,14 @@ export class LoneCore {
     return this;
   }
 
-  /** Makes it the leader. The other members report nothing. */
+  /** Makes the core the leader. The other members report nothing. */
   lead(): this {
     this.campaign();
     for (const member of this.#others) this.promise(member);
     return this;
   }
 
-  /** Makes it a leader whose barrier is decided and applied. Its log must not be blank, or it proposes none. */
+  /** Makes the core a leader whose barrier is decided and applied. With a blank log, it would propose no barrier. */
   establish(): this {
     this.lead().sync();
     const upTo = this.status.acceptedUpTo;

@@ -15,13 +15,13 @@ export class SitedCluster {
   readonly cut = new Set<string>();
   /** Members that hold an injected fault. */
   readonly faulty = new Set<MemberSlot>();
-  /** Those that the preference has caused. */
+  /** The hand-overs that the site preference has caused. */
   readonly handOvers: MemberSlot[] = [];
   readonly #nodes = new Map<MemberSlot, SimulatedNode>();
   readonly #sites = new Map<MemberSlot, LeaderSite>();
   readonly #inSite: readonly MemberSlot[];
 
-  /** The nodes of the site start last, so another one leads. */
+  /** The nodes of the preferred site start last, so a node of another site leads. */
   constructor({ seed, size, inSite }: { seed: number; size: number; inSite: readonly MemberSlot[] }) {
     const timing = { heartbeatMs: HEARTBEAT_MS, electionTimeoutMs: TIMEOUT_MS, roundTripMs: 1, syncMs: 1 };
     this.world = new SimulatedWorld(seed, { memberCount: size, ...timing });
@@ -33,7 +33,7 @@ export class SitedCluster {
     for (const member of inSite) this.start(member);
   }
 
-  /** 0: none. */
+  /** The leader's member slot; 0: none. */
   get leader(): MemberSlot {
     const leading = [...this.#nodes.values()].filter((node) => node.status()?.role === 'leader');
     return leading.sort((a, b) => (b.status()?.promised ?? 0) - (a.status()?.promised ?? 0))[0]?.member ?? 0;
@@ -75,7 +75,7 @@ export class SitedCluster {
     this.#sites.delete(member);
   }
 
-  /** In both directions. */
+  /** Cuts the links in both directions. */
   isolate(members: readonly MemberSlot[]): void {
     for (const one of members)
       for (const other of this.#nodes.keys())
@@ -87,7 +87,7 @@ export class SitedCluster {
     this.#sites.get(member)?.hold(timeouts * TIMEOUT_MS, this.world.nowMs);
   }
 
-  /** An operator's. */
+  /** A failover that an operator requests. */
   failover(target: MemberSlot): void {
     this.#sites.get(this.leader)?.choose(target, this.world.nowMs);
     this.node(this.leader).transfer(target);

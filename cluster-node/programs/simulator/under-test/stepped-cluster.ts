@@ -51,11 +51,11 @@ export abstract class SteppedCluster {
   }
 
   abstract disk(member: MemberSlot): Pick<MemoryDisk, 'write' | 'sync' | 'unsyncedCount'>;
-  /** Whether its disk syncs only when `sync` is called. */
+  /** Whether the member's disk syncs only when `sync` is called. */
   protected abstract isDiskHeld(member: MemberSlot): boolean;
   /** Sees all effects of one step, and carries out those that are neither `persist` nor `send`. */
   protected abstract carryOut(member: MemberSlot, effects: readonly CoreEffect[]): void;
-  /** What left a node in one step. */
+  /** Delivers the messages that a node sent in one step. */
   protected abstract send(parcels: readonly Parcel[]): void;
 
   boot(self: MemberSlot, recovered: RecoveredState | null, own: Partial<CoreOptions>): void {
@@ -78,7 +78,7 @@ export abstract class SteppedCluster {
       this.step(next.member, next.input);
   }
 
-  /** Everything written becomes durable, and what waited for that leaves. */
+  /** Makes all written records durable, and sends the messages that waited for them. */
   sync(member: MemberSlot): void {
     const process = this.processes.get(member);
     const disk = this.disk(member);
