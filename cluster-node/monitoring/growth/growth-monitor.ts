@@ -7,7 +7,7 @@ import { recordTimeNow } from '../recorder/format.ts';
 import { RecordFiles, parseSampleLine } from '../recorder/record-files.ts';
 import { HOUR_MS, GROWTH_WINDOW_HOURS, detectSteadyGrowth } from './steady-growth.ts';
 
-/** Automatic compaction works in steps, so it keeps up to this many times what it is asked to. */
+/** Automatic compaction works in steps, so it keeps up to this many times the configured history. */
 const RETAINED_RATIO = 1.1;
 const FIGURES = ['storeBytes', 'diskUsedRatio', 'deletableBackupBytes', 'revision'] as const;
 type Figure = (typeof FIGURES)[number];
@@ -42,7 +42,7 @@ export class GrowthMonitor {
       )) {
         const sample = parseSampleLine(line);
         if (sample) this.#note(sample, Math.floor(nowMs / HOUR_MS) - hoursBetween(sample, now.unixMs));
-        // The node already serves clients.
+        // Yield regularly, because the node is already serving clients.
         if (++count % 24 === 0) await nextTurn();
       }
     } finally {
@@ -87,7 +87,7 @@ export class GrowthMonitor {
     };
   }
 
-  /** A number of revisions is converted at the rate of the last day. 0: no automatic compaction is in sight. */
+  /** A retention in revisions is converted to time at the last day's rate. 0: no automatic compaction is expected. */
   #retentionMs(hour: number): number {
     const rule = this.#compaction;
     if (rule === undefined || rule.mode === 'periodic') return rule?.retentionMs ?? 0;

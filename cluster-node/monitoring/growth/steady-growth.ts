@@ -8,7 +8,7 @@ import { type GrowthForecast, GROWTH_HORIZON_MS } from '../../shared/contract/co
 
 export const HOUR_MS = 3_600_000;
 const SEGMENTS = 6;
-/** The shortest that shows growth is used, because it has the current rate. */
+/** The shortest segment length that shows growth is used, because it has the current rate. */
 const SEGMENT_HOURS = [1, 2, 6, 12, 24, 48, 96, 168];
 /** Covers a weekly compaction. */
 const FALLS_REMEMBERED_HOURS = 8 * 24;

@@ -38,7 +38,7 @@ export class DriveMonitor {
     this.#loaded = this.#file.read().then((kept) => this.#know(kept?.drives ?? []));
   }
 
-  /** Rejects if the source does. */
+  /** Rejects if the SMART source rejects. */
   async poll(): Promise<void> {
     await this.#loaded;
     const reading = await this.#parts.source?.read();
@@ -46,7 +46,7 @@ export class DriveMonitor {
     this.#reading = reading;
     this.#newsAtMs = this.#parts.nowMs();
     this.#know(updateKnownDrives(this.#known, reading));
-    // Findings must not wait for a disk that may be the sick one. The next reading tries again.
+    // Findings must not wait for a disk that may be failing. The next reading tries again.
     if (this.#known.length > 0) void this.#keep();
   }
 
@@ -57,7 +57,7 @@ export class DriveMonitor {
     await this.#keep();
   }
 
-  /** So that one loss is one alert. The drive keeps its baseline, in case it comes back. */
+  /** Prevents a second alert for a loss that the array reports. The drive keeps its baseline, in case it returns. */
   noteLostByArray(serial: string): void {
     const lost = this.#known.find(({ drive }) => drive.serial === serial);
     if (lost === undefined || lost.isLostByArray) return;

@@ -19,7 +19,7 @@ export interface DriveSource {
 const FILE_INTERVAL_MS = 5000;
 const CHILD_LIMITS = { timeout: 180_000, killSignal: 'SIGKILL', maxBuffer: 4 << 20 } as const;
 
-/** null: there is none. */
+/** null: this node has no source of SMART data. */
 export function driveSource(): DriveSource | null {
   const path = process.env[DRIVES_FILE_VARIABLE];
   if (path) return { kind: 'timer', everyMs: FILE_INTERVAL_MS, read: () => readFile(path, 'utf8').then(readingIn) };

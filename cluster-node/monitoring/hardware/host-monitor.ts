@@ -1,6 +1,6 @@
 /**
- * Judges a node's host by the console's rules, for alerts, metrics and the flight record. The node never waits for a
- * reading, and one that hangs holds up no other.
+ * Evaluates a node's host by the console's rules, for alerts, metrics and the flight record. The node never waits for a
+ * reading, and a hanging reading does not delay the others.
  */
 import type { Logger } from 'pino';
 import { DEVICES_INTERVAL_MS } from '../../shared/contract/host/devices.ts';
@@ -70,7 +70,7 @@ export class HostMonitor {
     };
   }
 
-  /** Resolves when the readings that it has begun are judged. Never rejects. */
+  /** Resolves when the readings that this call started have been evaluated. Never rejects. */
   async check(): Promise<void> {
     const nowMs = this.#parts.nowMs();
     const due = this.#jobs.filter(({ dueAtMs }) => nowMs >= dueAtMs);
@@ -132,7 +132,7 @@ export class HostMonitor {
   }
 }
 
-/** One for each subject, of its worst reasons. */
+/** One finding per subject, built from the subject's most severe reasons. */
 function findingsOf(part: HostFinding['part'], reasons: readonly HostProblem[]): HostFinding[] {
   return [...Map.groupBy(reasons, ({ subject }) => subject)].map(([subject, all]) => {
     const level = all.some((one) => one.level === 'bad') ? 'bad' : 'warn';

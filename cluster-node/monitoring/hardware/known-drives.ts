@@ -1,6 +1,6 @@
 /**
  * What a node remembers of its host's drives. A drive that no longer answers is bad, because that is
- * how drives die. It is forgotten when a new one has its place, or when an operator accepts its absence.
+ * how drives die. It is forgotten when a new drive replaces it, or when an operator accepts its absence.
  * A detached volume is forgotten at once: if it held the data, devices/ reports the loss. Pure.
  */
 import * as z from 'zod';
@@ -16,14 +16,14 @@ import { driveBaselineOf, driveIdentityOf, judgeDrive, driveName } from '../../s
 import type { HostProblem } from '../../shared/judgement/host-problems.ts';
 
 const knownDriveSchema = z.object({
-  /** Its last answer. */
+  /** The drive's last SMART response. */
   drive: driveSchema,
   baseline: driveBaselineSchema,
-  /** It gave no answer at the last reading, and did not sleep. */
+  /** The drive did not answer at the last reading, and was not asleep. */
   isSilent: z.boolean(),
-  /** It was silent in a reading that reached all drives. Missing in files before 0.4.0. */
+  /** The drive was silent in a reading that reached all drives. Missing in files before 0.4.0. */
   isGone: z.boolean().optional(),
-  /** Its array has reported its loss since its last answer, and does so until it is replaced. */
+  /** The drive's array has reported it lost since its last answer, and keeps doing so until it is replaced. */
   isLostByArray: z.boolean().optional(),
 });
 export type KnownDrive = z.infer<typeof knownDriveSchema>;
@@ -41,7 +41,7 @@ export function updateKnownDrives(known: readonly KnownDrive[], reading: DriveRe
     baseline: before.get(driveIdentityOf(drive))?.baseline ?? driveBaselineOf(drive, atUnixMs),
     isSilent: false,
   }));
-  // After a boot, another known drive may have the name of a dead one.
+  // After a boot, another known drive may have the name of a dead drive.
   const succeeds = (now: Drive, then: Drive) =>
     driveIdentityOf(now) === driveIdentityOf(then) ||
     (isAtSamePlace(now, then) && !before.has(driveIdentityOf(now)) && !isDetachable(now));
@@ -52,7 +52,7 @@ export function updateKnownDrives(known: readonly KnownDrive[], reading: DriveRe
     .filter(({ drive }) => !isRaidVolume(drive))
     .map((one) => {
       const isSilent = !sleeps(one.drive);
-      // One that is still listed may just be busy.
+      // A drive that is still listed may just be busy.
       const isSure = reading.unknown === null && (one.isSilent || !found.some((now) => isAtSamePlace(now, one.drive)));
       return { ...one, isSilent, isGone: isSilent && (one.isGone === true || isSure) };
     })

@@ -10,7 +10,7 @@ export class PrometheusExposition {
     this.samples({ name, help, type: 'gauge' }, [{ labels: {}, value }]);
   }
 
-  /** `name` ends in _total where it is our own; etcd's names are as they are. */
+  /** Synod's own counter names end in _total; etcd's names are kept unchanged. */
   counter(name: string, help: string, value: number): void {
     this.samples({ name, help, type: 'counter' }, [{ labels: {}, value }]);
   }

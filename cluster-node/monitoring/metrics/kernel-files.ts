@@ -1,7 +1,7 @@
 /** Reads files of /sys and /proc whose answer may wait for a lock or a device. */
 import { closeSync, openSync, readdirSync, read } from 'node:fs';
 
-/** Tests give other folders. */
+/** The paths of the kernel's file systems, which tests override. */
 export interface KernelRoots {
   readonly sys: string;
   readonly proc: string;

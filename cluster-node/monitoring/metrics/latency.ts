@@ -1,6 +1,6 @@
 import type { Latency } from '../../shared/contract/calls/sample.ts';
 
-/** Beyond this many, later ones replace earlier ones at random places, so that each is kept with the same chance. */
+/** Beyond this many latencies, reservoir sampling keeps each latency with the same probability. */
 const KEPT = 4096;
 
 /** Latencies since the last `take`, in milliseconds; memory is bounded. */
@@ -14,7 +14,7 @@ export class LatencyWindow {
     if (place < KEPT) this.#kept[place] = tookMs;
   }
 
-  /** The percentiles (nearest rank) of the interval; a new one begins. */
+  /** The percentiles (nearest rank) of the interval; starts a new interval. */
   take(): Latency {
     const count = this.#count;
     this.#count = 0;

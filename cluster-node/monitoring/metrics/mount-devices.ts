@@ -9,7 +9,7 @@ export async function mountAt(path: string, roots = KERNEL_ROOTS): Promise<Mount
   return mountOf(parseMounts(await readFile(`${roots.proc}/self/mountinfo`, 'utf8').catch(() => '')), path);
 }
 
-/** The kernel's names, such as "sda1" or "dm-3". btrfs and ZFS may have several, and others none. */
+/** The kernel's device names, such as "sda1". btrfs and ZFS may have several devices, and some mounts have none. */
 export async function devicesOfMount(mount: Mount, roots = KERNEL_ROOTS): Promise<string[]> {
   if (mount.fileSystem === 'zfs') return await poolMembers(zfsPoolOf(mount), roots);
   if (mount.fileSystem === 'btrfs') {

@@ -52,7 +52,7 @@ export function parsePressure(text: string): { someAvg10: number; fullAvg10: num
 
 export interface InterfaceBytes {
   readonly name: string;
-  /** Since the interface came up. */
+  /** Totals since the interface came up. */
   readonly received: number;
   readonly sent: number;
 }

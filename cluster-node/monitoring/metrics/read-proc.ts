@@ -4,7 +4,7 @@ import { type MemoryInfo, parseMemory } from './proc.ts';
 export const ZFS_ARC_STATS_PATH = 'spl/kstat/zfs/arcstats';
 
 export function readMemory(): MemoryInfo {
-  // A failed read costs far more than this question.
+  // Check that the file exists first: a failed read costs far more.
   return parseMemory(
     readProc('meminfo'),
     existsSync(`/proc/${ZFS_ARC_STATS_PATH}`) ? readProc(ZFS_ARC_STATS_PATH) : '',

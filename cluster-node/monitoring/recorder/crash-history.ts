@@ -48,7 +48,7 @@ export class CrashHistory {
       this.#lastCrash = { fromUnixMs: Math.round(now - performance.now() - lastRun.agoMs), toUnixMs: now };
     const all = wasInjected ? stored : withNewCrashes(stored, { lastRun, exits, now });
     this.#crashes = all.filter(({ atUnixMs }) => atUnixMs <= now && now - atUnixMs <= WINDOW_MS);
-    // A disk that takes no writes has an alarm of its own.
+    // A write error is ignored here: a disk that rejects writes has its own alarm.
     if (all !== stored && stored.length + this.#crashes.length > 0)
       await this.#file.write(this.#crashes).catch(() => undefined);
     await unlink(this.#exitsPath).catch(() => undefined);
@@ -90,8 +90,9 @@ function withNewCrashes(
 }
 
 /**
- * Follows the node's name. null: it was no crash. A node that refuses to start, for example because its port is in use,
- * names the obstacle in its exit code, and is healthy as soon as the obstacle is gone.
+ * Returns a phrase to follow the node's name, or null if the start did not crash. A node that refuses to start, for
+ * example because its port is in use, names the obstacle in its exit code, and is healthy as soon as the obstacle is
+ * gone.
  */
 function describeStartCrash(status: string): string | null {
   if (/^[A-Z]/.test(status)) return `was killed by SIG${status}`;

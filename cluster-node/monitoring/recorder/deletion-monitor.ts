@@ -7,12 +7,12 @@ import type { RevisionStamp } from '../../shared/contract/clients/stamp.ts';
 import type { KeyValueMachine } from '../../kv/machine.ts';
 import { prefixOfKey } from '../metrics/clients/prefix.ts';
 
-/** So many keys are a mass deletion, and fewer if they are this share of all. */
+/** A mass deletion removes at least `keys` keys, or at least `leastKeys` that make up `ratio` of all keys. */
 const MANY = { keys: 100, leastKeys: 20, ratio: 0.1 };
-/** A deletion is over after a pause, and a long one is reported in parts. */
+/** A deletion is over after a pause, and a long deletion is reported in parts. */
 const PAUSE_MS = 3000;
 const MAX_MS = 60_000;
-/** A few milliseconds. */
+/** Reading this many changes takes a few milliseconds. */
 const MAX_READ_CHANGES = 20_000;
 
 interface Count {
@@ -24,7 +24,7 @@ interface Count {
 
 export class DeletionMonitor {
   readonly #stampOf: (revision: number) => RevisionStamp | null;
-  /** Before the number began to fall, and its lowest since. */
+  /** The key count before it began to fall, and the lowest count since. */
   #fall: { readonly from: Count; readonly to: Count } | null = null;
 
   constructor(stampOf: (revision: number) => RevisionStamp | null) {
@@ -76,7 +76,7 @@ function commonFolder(a: string, b: string): string {
   return folder;
 }
 
-/** An operator's reason may name keys, and the flight record holds none. */
+/** An operator's reason may name keys, and the flight record must contain no keys. */
 function withoutReason(stamp: RevisionStamp | null): RevisionStamp | null {
   return stamp?.author.kind === 'console' ? { ...stamp, author: { ...stamp.author, why: null } } : stamp;
 }

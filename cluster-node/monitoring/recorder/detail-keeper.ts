@@ -40,7 +40,7 @@ export class AnomalyDetailSaver {
     this.endBlock(track);
   }
 
-  /** With a track, saves all lines that are held. */
+  /** If a track is given, saves all buffered lines to it. */
   endBlock(track?: DetailTrack): void {
     if (this.#current.length > 0) this.#unsaved.push(this.#current);
     this.#current = [];

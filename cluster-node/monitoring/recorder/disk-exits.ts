@@ -24,7 +24,7 @@ export function noteDiskExit(path: string, exit: Exits[number]): void {
     const exits = [...(fileAt(path).readSync() ?? []), exit].slice(-KEPT_EXITS);
     replaceFileSync(path, JSON.stringify(exits), { isDurable: true });
   } catch {
-    // This folder may be on the same disk. Then only the log tells of the exit.
+    // This folder may be on the same disk. Then only the log records the exit.
   }
 }
 

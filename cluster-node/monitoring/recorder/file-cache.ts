@@ -27,7 +27,7 @@ export class FileCache {
   readonly #folder: string;
   readonly #edges = new Map<string, { readonly version: string; readonly stamps: readonly RecordTime[] }>();
   readonly #lines = new Map<string, { readonly version: string; readonly lines: readonly string[] }>();
-  /** No node writes a file that fills it. */
+  /** Larger than any file that a node writes. */
   readonly #buffer = Buffer.allocUnsafe(2 * TRACK_FILE_BYTES);
   #folderVersion = '';
 

@@ -41,7 +41,7 @@ export const isDetailTrack = (track: RecorderTrack): track is DetailTrack =>
 /** In characters, before compression. */
 export const MAX_BLOCK_LENGTH = TRACK_FILE_BYTES / 2;
 
-/** A moment by two clocks. The uptime cannot be set, so it dates a line even if the wall clock was stepped since. */
+/** Wall-clock time and uptime. The uptime cannot be set, so it dates a line even after a clock step. */
 export interface RecordTime {
   readonly unixMs: number;
   /** Identifies the boot of the host; empty: unknown. */

@@ -1,14 +1,14 @@
-/** Records what explains a period but is no figure: the alarms that stand, and who else uses the host. */
+/** Records the context of a period besides its metrics: the active alarms, and other programs on the host. */
 import { type Measurement, type NeighbourProcess, describeNeighbour } from '../../shared/contract/calls/recording.ts';
 import type { Alarm } from '../../shared/contract/common/alarms.ts';
 import { waitsForCpu } from '../../shared/judgement/stalls.ts';
 import { busiestNeighbours } from './neighbours.ts';
 import type { FlightRecorder } from './recorder.ts';
 
-/** A reader of any period finds its alarms within this time before it. */
+/** Active alarms are recorded again at this interval, so a reader need not search further back. */
 const ALARMS_AGAIN_MS = 60_000;
 const RECHECK_MS = 30_000;
-/** One bad second is not worth a look at every process. */
+/** One bad second does not justify scanning every process. */
 const SHORT_FOR_SAMPLES = 2;
 
 const isShortOf: Readonly<Record<NeighbourProcess['resource'], (measured: Measurement) => boolean>> = {

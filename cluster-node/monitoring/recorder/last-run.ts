@@ -9,7 +9,7 @@ import { oomKillsNow } from './host-figures.ts';
 import { parseEventLine, RecordFiles, parseSampleLine } from './record-files.ts';
 
 /**
- * The kernel counts its kills for the whole host. After this long, a new one says little about this node.
+ * The kernel counts OOM kills for the whole host. After this long, a new kill says little about this node.
  * A host that is short of memory may need minutes for the next start.
  */
 const OOM_WITHIN_MS = 300_000;
@@ -55,14 +55,14 @@ export async function readLastRun(
   return { way: 'killed', text: 'was killed', agoMs };
 }
 
-/** Follows the node's name. */
+/** Returns a phrase to follow the node's name. */
 export function describeExitCode(exitCode: number): string {
   if (exitCode === nodeExitCodes.stopped) return 'was stopped';
   const name = exitReasonOf({ code: exitCode, signal: null });
   return `stopped itself with exit code ${exitCode} (${spaced(name)})`;
 }
 
-/** Follows the node's name. */
+/** Returns a phrase to follow the node's name. */
 export function describeExitReason(exitReason: ExitReason): string {
   return `exited with an error (${spaced(exitReason)})`;
 }

@@ -49,7 +49,7 @@ export async function* sampleLines(
   if (hasGapBefore(within.toUnixMs)) yield* fill(within.toUnixMs);
 }
 
-/** The track's lines from the start of the period on. For the part that it no longer has, they come from the blocks. */
+/** The track's lines from the start of the period on. Lines that the track has dropped come from the saved blocks. */
 export async function* linesWithSavedDetail(files: RecordFiles, track: 'events' | 'traffic', period: RecordedPeriod) {
   const { fromUnixMs } = period;
   const oldestUnixMs = (await files.lines(track, fromUnixMs).next()).value?.atUnixMs ?? Infinity;

@@ -25,7 +25,7 @@ interface Meter {
   readonly file: string;
   /** Seconds of CPU, or bytes. NaN: the file does not say. */
   readonly read: (text: string) => number;
-  /** The most that can have been used between two texts of the file. */
+  /** An upper bound on the usage between two readings of the file. */
   readonly limit?: (before: string, after: string) => number;
 }
 
@@ -76,7 +76,7 @@ const meters: Readonly<Record<Resource, Record<NeighbourProcess['kind'], Meter> 
   },
 };
 
-/** The others that use enough to explain a shortage. */
+/** The other programs that use enough to explain a shortage. */
 export async function busiestNeighbours(resource: Resource, host = THIS_HOST): Promise<NeighbourProcess[]> {
   return (await busiestPrograms(resource, host)).filter(({ amount }) => amount >= meters[resource].atLeast);
 }
@@ -141,13 +141,13 @@ async function amountsOf(resource: Resource, sources: readonly Source[], host: H
   });
 }
 
-/** Node and some others give their first thread a name that says nothing. */
+/** Node.js and some other programs give their main thread an uninformative name. */
 async function programName(folder: string): Promise<string> {
   const name = await readKernelFile(join(folder, 'comm'));
   return name === 'MainThread' ? basename(await readlink(join(folder, 'exe')).catch(() => name)) : name;
 }
 
-/** A unit includes its processes, whose names say more. It stands for them if they are hidden, or too short-lived to be seen. */
+/** Prefers processes, whose names say more, to their unit. The unit is used if they are hidden or short-lived. */
 function largest(all: readonly NeighbourProcess[]): NeighbourProcess[] {
   const byUnit = Map.groupBy(all, ({ unit }) => unit);
   const isShown = ({ name, amount }: NeighbourProcess) =>

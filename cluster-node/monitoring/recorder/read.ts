@@ -21,7 +21,7 @@ export async function readRecording(
   { pageLength = Infinity, ...options }: ReadOptions = {},
 ): Promise<Page> {
   const files = new RecordFiles(dataDir, options);
-  /** Its end moves back when a list fills the page. */
+  /** The page's end time moves back when a list fills the page. */
   const page = { ...request };
   const take = async <T>(items: AsyncIterable<PageItem<T>>, maxLength: number) => {
     const taken: PageItem<T>[] = [];
@@ -29,7 +29,7 @@ export async function readRecording(
     for await (const item of items) {
       const lastUnixMs = taken.at(-1)?.atUnixMs ?? Infinity;
       length += item.length;
-      // Lines of one moment stay together, because the next page is requested by its time.
+      // Lines with the same time stay together, because the next page is requested by its time.
       if (length > maxLength && item.atUnixMs > lastUnixMs && item.atUnixMs <= page.toUnixMs) {
         page.toUnixMs = lastUnixMs;
         break;

@@ -22,7 +22,7 @@ import {
   type RecorderTrack,
 } from './format.ts';
 
-/** The two clocks of a stamp are not read at the same moment. A smaller difference is not a clock step. */
+/** The two clocks of a stamp are not read simultaneously. A smaller difference is not a clock step. */
 const SAME_CLOCK_MS = 250;
 
 export interface RecordLine extends StampedLine {
@@ -154,7 +154,7 @@ function dated(lines: readonly StampedLine[], end: RecordTime): RecordLine[] {
 
 const TRANSITIONS = Object.keys(nodeMetricAggregations).indexOf('transitions');
 
-/** Much cheaper than unpacking the sample. null: it is of 0.4.0 or earlier. */
+/** Much cheaper than unpacking the sample. null: the sample is from 0.4.0 or earlier. */
 export const transitionsIn = ([, values]: PackedSample) => values[TRANSITIONS] ?? null;
 
 const eventSchema = recordedEventFields.omit({ atUnixMs: true });
@@ -202,7 +202,7 @@ export function createTimeCorrector(now: RecordTime): (stamp: RecordTime) => num
  * case was it written after the next boot began.
  */
 function endOfBoot(last: RecordTime, next: { readonly stamp: RecordTime; readonly atUnixMs: number }): number {
-  // A container's uptime may be that of the machine around it, which goes on.
+  // A container may report the uptime of its host, which continues across container restarts.
   const latestUnixMs = next.atUnixMs - (next.stamp.uptimeMs < last.uptimeMs ? next.stamp.uptimeMs : 0);
   const possible = [last.unixMs, last.unixMs - (next.stamp.unixMs - next.atUnixMs)].filter(
     (unixMs) => unixMs <= latestUnixMs,

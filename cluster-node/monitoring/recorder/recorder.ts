@@ -32,7 +32,7 @@ import { TrackWriter } from './track-writer.ts';
 
 /** Ten samples, with room for ticks that come early. */
 const SYNC_MS = 9500;
-/** Each write costs at least a page on the disk. After a crash, the unwritten minutes are rebuilt from the tens. */
+/** Each write costs at least a page on the disk. After a crash, unwritten minutes are rebuilt from `tens`. */
 const MINUTES_PER_WRITE = 15;
 const MAX_TEXT_LENGTH = 1000;
 
@@ -104,7 +104,7 @@ export class FlightRecorder {
     this.#write();
   }
 
-  /** It is written with the next sample. */
+  /** The traffic is written with the next sample. */
   traffic(traffic: ClientTraffic): void {
     // The line has its own stamp.
     const { atUnixMs: _, ...lists } = mergeTraffic([traffic], RECORDED_TRAFFIC_ROWS);

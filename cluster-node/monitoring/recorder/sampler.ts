@@ -10,7 +10,7 @@ import type { NewEvent, FlightRecorder } from './recorder.ts';
 import type { SampleCounters, UnavailableReason } from './tally.ts';
 
 const CLOCK_STEP_MS = 500;
-/** A lasting problem gets one event in this time. The samples have the rest. */
+/** A lasting problem gets one event per interval of this length. The samples record the rest. */
 const REPEAT_MS = 10_000;
 
 const FAILURE_TEXTS: Readonly<Record<UnavailableReason, string>> = {

@@ -10,7 +10,7 @@ import type { CoreStatus } from '../../paxos/interface.ts';
 /** Timers are this late on an idle machine. */
 const PUNCTUAL_MS = 2;
 
-/** A node notices within this time after a pause at least as long that it no longer leads. */
+/** After a stall of at least this length, a node notices within the same time that it no longer leads. */
 const STANDSTILL_MS = 1000;
 
 const noCounts = () => ({ reads: 0, failedWrites: 0, requestBytes: 0, longestSyncMs: 0, lateMs: 0, longestPauseMs: 0 });
@@ -28,7 +28,7 @@ export class SampleCounters {
   counts = noCounts();
   /** Why the last write failed. */
   failure: UnavailableReason | null = null;
-  /** Since the start. */
+  /** The total since the process started. */
   failedProposals = 0;
   readonly clients = new ClientMeter();
   readonly links = new PeerMeter();
@@ -61,7 +61,7 @@ export class SampleCounters {
     return lateMs;
   }
 
-  /** Time since the process began to stand still, if it has only just resumed. Otherwise 0. */
+  /** Time since the process stalled, if it has only just resumed. Otherwise 0. */
   sinceStandstillMs(nowMs: number): number {
     // A message may be handled before the first tick after the pause.
     const untickedMs = nowMs - (this.#tickedAtMs ?? nowMs);

@@ -50,7 +50,7 @@ export class TrackWriter {
   /** One call at a time. Throws the system's error; the lines are then written again, and readers skip repeated ones. */
   async write({ sync }: { readonly sync: boolean }): Promise<void> {
     const last = this.#waiting.at(-1);
-    // The first call makes the file even without a line, so that `writeAtExit` has one.
+    // The first call makes the file even without a line, so that `writeAtExit` has a file.
     if (this.#file !== null && last === undefined && (this.#isSynced || !sync)) return;
     const batch = Buffer.concat(this.#waiting);
     try {

@@ -1,4 +1,4 @@
-/** Follows a block device through /sys down to its drives. The links to a pulled drive stay, and lead nowhere. */
+/** Follows a block device through /sys down to its drives. A removed drive leaves dangling links. */
 import type { Raid } from '../../../shared/contract/host/hardware.ts';
 import { isRaidVolume } from '../../../shared/formats/smartctl.ts';
 import { mapSequentially, listKernelFolder, readKernelFile } from '../../metrics/kernel-files.ts';
@@ -17,7 +17,7 @@ import { deviceMapperStack } from './device-mapper.ts';
 
 const DEAD = new Set(['offline', 'transport-offline', 'dead', 'deleting', 'connecting']);
 
-/** `name` is the kernel's. */
+/** `name` is the kernel's name for the device. */
 export async function blockDeviceStack(name: string, sources: DeviceSources): Promise<DeviceStack> {
   const folder = `${sources.sys}/class/block/${name.replaceAll('/', '!')}`;
   const files = listKernelFolder(folder);
@@ -38,7 +38,7 @@ export async function blockDeviceStack(name: string, sources: DeviceSources): Pr
   return deviceStackOf({ kind: 'other', name, ...OPAQUE_LAYER_STATE }, [...members.values()]);
 }
 
-/** A partition that is gone no longer says that it was one. */
+/** Once a partition is gone, /sys no longer shows that it was a partition. */
 function diskOf(name: string): string {
   return /^(?:[shv]|xv)d[a-z]+(?=\d+$)|^.*\d(?=p\d+$)/.exec(name)?.[0] ?? name;
 }

@@ -1,4 +1,4 @@
-/** btrfs' own state (btrfs(5), "Sysfs interface"). It does not call a pulled drive missing before the next mount. */
+/** btrfs' own state (btrfs(5), "Sysfs interface"). A removed drive is reported as missing only at the next mount. */
 import type { StorageLayer } from '../../../shared/contract/host/devices.ts';
 import { mapSequentially, listKernelFolder, readKernelFile } from '../../metrics/kernel-files.ts';
 import { kernelNameOf } from '../../metrics/mount-devices.ts';

@@ -1,4 +1,4 @@
-/** The kernel forgets a drive that is gone, and a card's earlier speed. This takes them from the reading before. Pure. */
+/** The kernel forgets removed drives and a card's earlier speed. This restores them from the last reading. Pure. */
 import {
   type NetworkCard,
   type Devices,
@@ -38,7 +38,7 @@ function withLostDrives(now: readonly StorageLayer[], before: readonly StorageLa
     const [drives, drivesThen] = [drivesBelow(layers, layer), drivesBelow(before, then)];
     if (layer.state === 'unknown')
       keepTrouble([layer, ...layersBelow(layers, layer)], [then, ...layersBelow(before, then)]);
-    // Whether a copy restores redundancy depends on what was before.
+    // Whether a sync restores redundancy depends on the layer's previous state.
     if (layer.state === 'syncing' && (then.state === 'degraded' || then.state === 'rebuilding'))
       layer.state = 'rebuilding';
     const lost = lostDrives(layer, drives, drivesThen);
@@ -74,7 +74,7 @@ function lostDrives(
   return before.filter((one) => !now.some(({ serial, name }) => (serial ?? name) === (one.serial ?? one.name)));
 }
 
-/** A tool that stops answering has mended nothing. Changes `now`. Both lists begin with the same layer. */
+/** Keeps known problems while a tool does not answer. Modifies `now`. Both lists begin with the same layer. */
 function keepTrouble(now: readonly StorageLayer[], before: readonly StorageLayer[]): void {
   const present = before.filter(({ state }) => state !== 'missing');
   const wasReportedByTool = present.some(({ state }) => state === 'failed' || state === 'rebuilding');

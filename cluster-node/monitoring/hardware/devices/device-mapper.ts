@@ -19,7 +19,7 @@ const kinds: Readonly<Record<string, StorageLayer['kind']>> = {
   mpath: 'multipath',
   part: 'partition',
 };
-/** Keyed by a leg's character in the status of a RAID or a mirror. Any other means that it has failed. */
+/** Keyed by a leg's status character in a RAID or a mirror. Any other character means that the leg has failed. */
 const legStates: Readonly<Record<string, StorageLayer['state']>> = { A: 'online', a: 'syncing', R: 'errors' };
 const UNANSWERED: LayerState = {
   state: 'unknown',
@@ -34,7 +34,7 @@ export async function deviceMapperStack(
 ): Promise<DeviceStack> {
   const mapped = await readKernelFile(`${folder}/dm/name`);
   const kind = kinds[/^(LVM|CRYPT|mpath|part)/.exec(await readKernelFile(`${folder}/dm/uuid`))?.[0] ?? ''] ?? 'other';
-  // LVM puts this in the place of a drive that it does not find at boot.
+  // LVM substitutes such a placeholder for a drive that it does not find at boot.
   if (kind === 'lvm' && /-missing_\d+_\d+$/.test(mapped)) return missingDrive();
   const name = kind === 'lvm' ? volumeName(mapped) : mapped;
   const legs = [...members.values()].filter((one) => legNumber(one) >= 0).sort((a, b) => legNumber(a) - legNumber(b));

@@ -20,7 +20,7 @@ export class DeviceMonitor {
   readonly #parts: DeviceMonitorParts;
   readonly #file: ReturnType<typeof devicesFile>;
   #realDataDir: string | null = null;
-  /** The last reading, without memory. */
+  /** The last raw reading, not merged with the device history. */
   #reading: Devices | null = null;
   #keptText = '';
 
@@ -38,7 +38,7 @@ export class DeviceMonitor {
     }
     this.#reading = await readDevices(this.#realDataDir, sources);
     this.#know(mergeDeviceHistory(this.#reading, this.devices, Date.now()));
-    // Findings must not wait for a disk that may be the sick one. The next reading tries again.
+    // Findings must not wait for a disk that may be failing. The next reading tries again.
     this.#keep().catch(() => undefined);
   }
 

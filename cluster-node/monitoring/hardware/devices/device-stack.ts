@@ -1,4 +1,4 @@
-/** A chain is a layer, followed by all that it lies on. Pure. */
+/** A device stack lists a storage layer, followed by all layers beneath it. Pure. */
 import type { StorageLayer } from '../../../shared/contract/host/devices.ts';
 import type { KernelRoots } from '../../metrics/kernel-files.ts';
 import type { RunStorageTool } from './storage-tools.ts';
@@ -28,7 +28,7 @@ export function withLayerState([top, ...below]: DeviceStack, state: StorageLayer
   return [state === undefined || top.state === 'missing' ? top : { ...top, state }, ...below];
 }
 
-/** Whether a drive has vanished that no redundancy within the chain covers. */
+/** Whether a drive has vanished that no redundancy within the stack covers. */
 export function lacksDrive(chain: DeviceStack): boolean {
   return chain.find(({ state }) => ['missing', 'degraded', 'rebuilding'].includes(state))?.state === 'missing';
 }

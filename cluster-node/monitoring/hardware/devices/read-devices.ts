@@ -1,4 +1,4 @@
-/** Reads what a data folder lies on, and the network cards. It never touches the folder, whose mount may hang. */
+/** Reads the devices under a data folder, and the network cards. Never touches the folder, whose mount may hang. */
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import * as z from 'zod';
@@ -42,7 +42,7 @@ export async function readSavedDevices(path: string): Promise<Devices | null> {
 
 async function fileSystemChain(mount: Mount, sources: DeviceSources): Promise<DeviceStack> {
   const top = { kind: 'fileSystem', name: mount.fileSystem } as const;
-  // Some containers show no block device, which does not make any missing.
+  // Some containers show no block device, which does not mean that a device is missing.
   const members = listKernelFolder(`${sources.sys}/dev/block`).length === 0 ? [] : await membersOf(mount, sources);
   if (isReadOnlyMount(mount)) return deviceStackOf({ ...top, state: 'readOnly' }, members);
   return members.length === 0
@@ -73,7 +73,7 @@ async function readNetworkCards({ sys }: KernelRoots): Promise<NetworkCard[]> {
   const cards = names.filter((name) => !bondOf.has(name) && existsSync(`${sys}/class/net/${name}/device`));
   return await mapSequentially([...bondOf.keys(), ...cards].slice(0, MAX_CARDS), async (name): Promise<NetworkCard> => {
     const bond = bondOf.get(name);
-    // A bond without monitoring calls each leg up. One that monitors by ARP knows more than the carrier.
+    // A bond without monitoring reports every leg as up. ARP monitoring detects more than the carrier state does.
     const isUp =
       (await read(`${name}/carrier`)) === '1' && (!bond || (await read(`${name}/bonding_slave/mii_status`)) !== 'down');
     const reported = isUp ? Number(await read(`${name}/speed`)) : 0;

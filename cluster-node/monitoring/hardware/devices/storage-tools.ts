@@ -1,4 +1,4 @@
-/** Asks the programs of contract/host/storage-tools.ts through one lasting shell, because each fork pauses a large node. */
+/** Runs the programs of contract/host/storage-tools.ts in one persistent shell: each fork pauses a large node. */
 import { spawn } from 'node:child_process';
 import { connect, type Socket } from 'node:net';
 import {
@@ -14,7 +14,7 @@ export type RunStorageTool = (tool: StorageTool) => Promise<string>;
 const ANSWER_MS = 10_000;
 const MAX_CHARACTERS = 1 << 20;
 
-/** The shell starts at the first question. While a tool hangs, no other is started. */
+/** The shell starts at the first query. While a tool hangs, no other tool is started. */
 export function storageTools(open = openShell): RunStorageTool {
   let shell: Socket | null = null;
   let text = '';

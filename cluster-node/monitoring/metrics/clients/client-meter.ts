@@ -45,7 +45,7 @@ const CONSOLE_MARK = `,${JSON.stringify(CONSOLE_USER)},`;
 type Totals = ClientsSample['total'];
 
 export class ClientMeter implements CallSink {
-  /** Keyed by path. The server fills it. */
+  /** Keyed by path. The server fills this map. */
   readonly methods = new Map<string, MethodMeter>();
   readonly lockouts = new LockoutTracker();
   readonly certificates = new PresentedCertificates();
@@ -53,9 +53,9 @@ export class ClientMeter implements CallSink {
   connections = 0;
   /** What clients hold now. The server sets it. */
   holdings: () => ClientResourceUse[] = () => [];
-  /** The requests that wait for their client's turn. The server sets it. */
+  /** The number of requests that fair sharing has queued. The server sets this function. */
   queuedRequests = () => 0;
-  /** These count the waits that are in progress when a second ends. */
+  /** Callbacks that count the waits that are in progress when a second ends. */
   readonly everySecond = new Set<() => void>();
   /** Monotonic. */
   readonly nowMs: () => number;
@@ -73,7 +73,7 @@ export class ClientMeter implements CallSink {
   #secondBeganAtMs: number;
   #window: TrafficWindow;
   #listedAtMs = -Infinity;
-  /** The last minute, oldest first. */
+  /** The closed traffic windows of the last minute, oldest first. */
   #closed: ClientTraffic[] = [];
 
   constructor(nowMs: () => number = () => performance.now()) {
@@ -129,13 +129,13 @@ export class ClientMeter implements CallSink {
     this.lockouts.failed({ who: { key: clientKey(claimed), client: claimed }, isWrite: false }, reason, this.nowMs());
     const { refusedHandshakes, standing } = this.#window.client({ key: clientKey(client), client });
     for (const counts of [this.#refused, refusedHandshakes]) counts[reason] = (counts[reason] ?? 0) + 1;
-    // It is meant to be refused, so no client has failed.
+    // A revoked certificate is meant to be refused, so this does not count as a client failure.
     if (reason === 'revoked') return;
     for (const one of [this.#standing, standing]) one.failed(reason, this.nowMs());
     this.#series.failed(reason, this.nowMs(), false);
   }
 
-  /** How clients have failed since one was last served. */
+  /** The clients' failures since any client was last served. */
   failureSeries(): FailureRun[] {
     return this.#series.read(this.nowMs());
   }
@@ -165,13 +165,13 @@ export class ClientMeter implements CallSink {
     };
   }
 
-  /** The lists of about the last minute. */
+  /** The traffic lists of about the last minute. */
   traffic(unixMs: number): ClientTraffic {
     const lists = mergeTraffic([...this.#closed, this.#window.read(this.nowMs())], LISTED_TRAFFIC_ROWS);
     return { ...lists, holdings: topResourceUsers(this.holdings(), LISTED_TRAFFIC_ROWS), atUnixMs: unixMs };
   }
 
-  /** Call it once a second. Returns the recorder's figures, and every fifth time the lists unless they are empty. */
+  /** Call this once a second. Returns the recorder's figures, and on every fifth call any non-empty traffic lists. */
   endSecond() {
     for (const countWaits of this.everySecond) countWaits();
     const nowMs = this.nowMs();
@@ -215,7 +215,7 @@ export class ClientMeter implements CallSink {
         this.#standings.delete(key);
     this.#window = new TrafficWindow(nowMs, this.#standings);
     const holdings = topResourceUsers(this.holdings(), LISTED_TRAFFIC_ROWS);
-    // Clients that send nothing are recorded once a minute, unless they hold much.
+    // Clients that send nothing are recorded once a minute, unless they hold excessive resources.
     const isDue = holdings.some(({ excessive }) => excessive !== undefined || nowMs - this.#listedAtMs >= MINUTE_MS);
     if (window.isEmpty && !isDue) return null;
     this.#listedAtMs = nowMs;

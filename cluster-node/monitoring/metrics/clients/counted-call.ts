@@ -9,7 +9,7 @@ import type { MethodMeter } from './method-meter.ts';
 const GIVEN_UP_MS = 1000;
 /** The client's clock started earlier than the node's. */
 const DEADLINE_SHARE = 0.8;
-/** etcd gives these the code of another outcome. Its clients tell them apart as this table does. */
+/** etcd gives these errors the gRPC code of another outcome. Like its clients, this table goes by the message. */
 const byError = new Map<string, CallOutcome>([
   [etcdErrors.requestTooLarge.message, 'tooLarge'],
   [etcdErrors.noSpace.message, 'noSpace'],
@@ -40,9 +40,9 @@ const byCode = new Map<number, CallOutcome>([
 export interface KeyedClient {
   readonly key: string;
   readonly client: Client;
-  /** Its open watches, if it has an account at the client port. */
+  /** The client's open watches, if it has an account at the client port. */
   watches?: number;
-  /** It is a Kubernetes API server. */
+  /** The client is a Kubernetes API server. */
   isKubernetes?: boolean;
 }
 
@@ -59,13 +59,13 @@ export interface CallSink {
 export class CountedCall {
   readonly method: MethodMeter;
   readonly who: KeyedClient;
-  /** When it arrived, or when a limit admitted it. */
+  /** When the call arrived, or when a limit admitted it. */
   startedAtMs: number;
   /** The prefix of the keys that the call is about now. */
   prefix: string | null = null;
-  /** What is sent now is a watcher's events, so its client is served. */
+  /** The call is now sending watch events, so its client counts as served. */
   isDelivering = false;
-  /** It changes keys. A transaction does, until it is known to only read. */
+  /** The call changes keys. A transaction counts as a write until it is known to be read-only. */
   isWrite: boolean;
   /** An operator's limit delays or refuses the current request. */
   isLimited = false;
@@ -73,10 +73,10 @@ export class CountedCall {
   compactsAt: number | null = null;
   /** The current request failed because its revision was compacted. */
   isCompacted = false;
-  /** Not counted yet. */
+  /** Bytes that the meter has not counted yet. */
   receivedBytes = 0;
   sentBytes = 0;
-  /** The next four make it a `ClientCall` (server/api/port.ts). */
+  /** The next four members implement `ClientCall` (server/api/port.ts). */
   departure: 'cancelled' | 'timedOut' | null = null;
   deadlineMs = Number.POSITIVE_INFINITY;
   proposal = 0;
@@ -138,7 +138,7 @@ export class CountedCall {
   }
 
   failed(error: EtcdError): void {
-    // A node that stops tells its streams to go on at another node.
+    // A stopping node redirects its streams to another node.
     const isSentOn = !this.method.isTimed && error.message === etcdErrors.stopped.message;
     this.isCompacted = error.message === etcdErrors.compacted.message;
     this.#end(error.code, isSentOn ? 'cancelled' : callOutcomeOf(error));

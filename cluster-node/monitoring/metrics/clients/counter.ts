@@ -17,7 +17,7 @@ export class UsageCounter {
   /** Indexed like `outcomeNames`. null: all calls were ok. */
   #others: number[] | null = null;
 
-  /** null: only bytes, of a stream that goes on. */
+  /** A null outcome counts only the bytes, for a stream that is still open. */
   add(outcome: CallOutcome | null, receivedBytes: number, sentBytes: number): void {
     this.receivedBytes += receivedBytes;
     this.sentBytes += sentBytes;
@@ -36,10 +36,10 @@ export class UsageCounter {
   }
 }
 
-/** After this long without a failure, the next one begins a new series. */
+/** After this long without a failure, the next failure begins a new series. */
 const SERIES_GAP_MS = 60_000;
 
-/** When somebody was last served, and last failed. Times are monotonic. */
+/** When a client was last served, and last failed. Times are monotonic. */
 export class LastCallTimes {
   servedAtMs: number | null = null;
   failedAtMs: number | null = null;

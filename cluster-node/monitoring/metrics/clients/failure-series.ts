@@ -1,4 +1,4 @@
-/** How all clients of a node together have failed lately. It shows what no row of the lists does: clients that call rarely. */
+/** Tracks recent failures across all of a node's clients. Unlike the traffic lists, it covers infrequent callers. */
 import type { CallOutcome, HandshakeRefusal } from '../../../shared/contract/clients/client-calls.ts';
 import type { ServingReport } from '../../../shared/contract/clients/serving.ts';
 
@@ -7,24 +7,24 @@ export const MAX_BACK_OFF_MS = 150_000;
 
 /** A client keeps failing if its first and its last failure are this far apart. */
 const LASTING_MS = 3000;
-/** It has given up after this long without a call. */
+/** A client counts as having given up after this long without a call. */
 export const CLIENT_GAVE_UP_MS = 10_000;
 /** A client that backs off waits at most this many times as long as before. */
 const BACK_OFF_FACTOR = 2.5;
-/** A person who mistypes a password twice is no finding. */
+/** Fewer failures, such as a password mistyped twice, are not reported. */
 export const MIN_REPORTED_FAILURES = 3;
 
-/** A write that gives the cluster less time says more about its client. */
+/** The timeout of a write with a shorter deadline says more about the client than about the cluster. */
 const MIN_DEADLINE_MS = 500;
 
 export const WRITE_METHODS: ReadonlySet<string> = new Set(['KV/Put', 'KV/Txn', 'KV/DeleteRange']);
 
 export type FailureKind = CallOutcome | HandshakeRefusal;
 
-/** Failures of one kind, at most `MAX_BACK_OFF_MS` apart. All but `forMs` is about those since the last success. */
+/** Failures of one kind, at most `MAX_BACK_OFF_MS` apart. All fields but `forMs` count from the last success. */
 export interface FailureRun {
   readonly kind: FailureKind;
-  /** Time since its first failure, even if some client was served after that. */
+  /** Time since the run's first failure, even if some client was served after that. */
   readonly forMs: number;
   readonly failures: number;
   readonly failedMsAgo: number;
@@ -38,7 +38,7 @@ export interface FailureRun {
 interface Kept extends Omit<FailureRun, 'kind' | 'forMs' | 'failedMsAgo'> {
   readonly beganAtMs: number;
   readonly failedAtMs: number;
-  /** The number of successes before its last failure. */
+  /** The number of successes before the run's last failure. */
   readonly successes: number;
 }
 
@@ -67,7 +67,7 @@ export class FailureSeries {
     });
   }
 
-  /** Those after whose last failure no client was served. */
+  /** The runs of failures that no success has followed. */
   read(nowMs: number): FailureRun[] {
     return [...this.#kept].flatMap(([kind, { beganAtMs, failedAtMs, successes, ...rest }]) =>
       successes === this.#successes

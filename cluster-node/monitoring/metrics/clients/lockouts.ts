@@ -9,7 +9,7 @@ const MAX_FAILING = 128;
 const MAX_REPORTED = 5;
 /** Calls that were under way succeed for this long after refusals have begun. */
 const OVERLAP_MS = 2000;
-/** A refusal that names nobody is put down to a regular client of that address which fell silent just before. */
+/** An anonymous refusal is attributed to a regular client at that address that fell silent this recently. */
 const JUST_BEFORE_MS = 10_000;
 const REGULAR_CALLS = 3;
 
@@ -21,13 +21,13 @@ interface Known {
 }
 
 interface Failing {
-  /** What the refusal has shown of it. A name from a refused certificate is only a claim. */
+  /** The client's identity as far as the refusal shows it. A name from a refused certificate is only a claim. */
   readonly client: Client;
   readonly streak: FailureStreak;
-  /** Who it may be. Empty: a stranger. */
+  /** The known clients that this may be. Empty: an unknown client. */
   readonly candidates: readonly Known[];
   failure: ClientLockout['failure'];
-  /** Only writes were refused, so reads that succeed end nothing. */
+  /** Only writes were refused, so successful reads do not end the lockout. */
   isOfWrites: boolean;
 }
 
@@ -36,7 +36,7 @@ type Call = Pick<CountedCall, 'who' | 'isWrite'>;
 export class LockoutTracker {
   readonly #known = new Map<string, Known>();
   readonly #failing = new Map<string, Failing>();
-  /** Names and addresses of the known clients, so that a stranger costs no search. */
+  /** Names and addresses of the known clients, so that an unknown client needs no search. */
   #marks = new Set<string | null>();
   #calls = 0;
 
@@ -75,7 +75,7 @@ export class LockoutTracker {
       .slice(0, MAX_REPORTED);
   }
 
-  /** True if all who are refused show names that were never served, or the node has had no regular client to lose. */
+  /** True if no refused client's name was ever served, or if the node has never had a regular client. */
   get refusesOnlyStrangers(): boolean {
     const isStranger = ({ client, candidates }: Failing) =>
       candidates.length === 0 && (client.certificate !== null || this.#calls < REGULAR_CALLS);
@@ -94,7 +94,7 @@ export class LockoutTracker {
     return known;
   }
 
-  /** null: there is no room. Strangers get only half of it. */
+  /** null: the table is full. Unknown clients may use only half of it. */
   #begin({ key, client }: KeyedClient, failure: Failing['failure'], nowMs: number): Failing | null {
     if (this.#failing.size >= MAX_FAILING) return null;
     const same = this.#known.get(key);

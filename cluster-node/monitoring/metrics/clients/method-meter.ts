@@ -5,7 +5,7 @@ import { Histogram } from '../histogram.ts';
 /** gRPC's terms, as in the label `grpc_type`. */
 export type MethodType = 'unary' | 'server_stream' | 'bidi_stream';
 
-/** A node answers these in any state, or although it refuses the client's next call. */
+/** Success of these methods proves nothing: a node answers them in any state, or may still refuse the next call. */
 const PROVING_NOTHING = new Set([
   'Maintenance/Status',
   'Cluster/MemberList',
@@ -24,7 +24,7 @@ export class MethodMeter {
   readonly method: string;
   readonly name: string;
   readonly type: MethodType;
-  /** Whether its time says something about the node. That of a stream or of a wait for a lock does not. */
+  /** Whether the method's duration reflects the node's speed. False for streams and for waits for a lock. */
   readonly isTimed: boolean;
   /** Whether an answer means that the client is served. */
   readonly serves: boolean;

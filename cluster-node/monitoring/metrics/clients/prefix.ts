@@ -7,7 +7,7 @@ const CACHED = 1024;
 function prefixLength(key: Uint8Array): number {
   const end = Math.min(key.length, MAX_BYTES);
   let length = 0;
-  // A slash at the beginning ends no folder.
+  // A leading slash does not count as the end of a folder.
   for (let at = 1, folders = 0; at < end && folders < FOLDERS; at++) {
     if (key[at] !== SLASH) continue;
     length = at + 1;

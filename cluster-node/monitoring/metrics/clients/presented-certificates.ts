@@ -4,16 +4,16 @@ import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../shared/contract/common/co
 
 /** How long a certificate counts as in use after its last connection. This covers a daily job. */
 const REMEMBER_MS = 25 * 3_600_000;
-/** The same, once a newer certificate of that name has appeared which may belong to another instance of the client. */
+/** Replaces `REMEMBER_MS` once a newer certificate of that name appears, possibly from another client instance. */
 const REMEMBER_REPLACED_MS = 15 * 60_000;
 const MAX_CERTIFICATES = 1024;
 
 export interface CertificateValidity {
   readonly expiresAtUnixMs: number;
-  /** When it should have been renewed. */
+  /** When the certificate should have been renewed. */
   readonly dueAtUnixMs: number;
   readonly isOfCa: boolean;
-  /** Connections routinely outlive it, so only a new handshake shows that the client has not renewed it. */
+  /** Connections routinely outlive the certificate, so only a new handshake shows that it was not renewed. */
   readonly isShortLived: boolean;
 }
 
@@ -31,7 +31,7 @@ interface Entry {
   presentedAtUnixMs: number;
   closedAtUnixMs: number;
   rememberMs: number;
-  /** It was presented again after a newer one, so several clients have this name. */
+  /** The certificate was presented again after a newer one, so several clients have this name. */
   isShared: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** The lists of a few seconds. Their size is bounded, whatever clients do. */
+/** The traffic lists of a few seconds. Their size is bounded, whatever clients do. */
 import type { ClientEvent, ClientEventKind } from '../../../shared/contract/clients/client-events.ts';
 import {
   type CallOutcome,
@@ -87,7 +87,7 @@ export class TrafficWindow {
   readonly #conflicts = new Map<string, ClientConflict>();
   #compactedCalls = 0;
 
-  /** `standings`, by `clientKey`, outlast the window. */
+  /** `standings` is keyed by `clientKey`, and outlives the window. */
   constructor(beganAtMs: number, standings: Map<string, LastCallTimes>) {
     this.beganAtMs = beganAtMs;
     this.#standings = standings;
@@ -155,7 +155,7 @@ export class TrafficWindow {
     }));
   }
 
-  /** Its `atUnixMs` is the monotonic `nowMs`. */
+  /** The result's `atUnixMs` is the monotonic `nowMs`. */
   read(nowMs: number): ClientTraffic {
     return {
       atUnixMs: Math.round(nowMs),
