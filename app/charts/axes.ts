@@ -64,7 +64,7 @@ export interface AxisRules {
   readonly isCounter?: boolean;
   /** The axis reaches up to the highest spike. */
   readonly showsSpikes?: boolean;
-  /** The value from which the judge finds trouble, and what it calls that. */
+  /** The threshold at which the value counts as a problem, and its label. */
   readonly limit?: { readonly value: number; readonly text: string };
 }
 

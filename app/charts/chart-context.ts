@@ -1,4 +1,4 @@
-/** State that the charts of a panel share: the recording, its period, and the moment under the pointer. */
+/** State that the charts of a panel share: the recording, its period, and the time under the pointer. */
 import { createContext, type ReactNode, useContext } from 'react';
 import type { IncidentBundle } from '../../electron/contract/bundle.ts';
 import type { FaultPeriod, ChartMark, MembershipPeriod } from '../../electron/contract/history.ts';

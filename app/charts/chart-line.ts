@@ -1,10 +1,10 @@
-/** One line of a chart: its series and its look. */
+/** One line of a chart: its series and its style. */
 import { isPresentIn, type MemberTenure } from '../../electron/contract/history.ts';
 import { isSeriesKey } from '../../electron/contract/metrics.ts';
 import { seriesValueAt, type SampleRow, rowAt } from '../live/rows.ts';
 import { MAX_JOINED_GAP_MS } from './gaps.ts';
 
-/** Outside its tenure, a line has no values, and is not unknown either. */
+/** Outside its node's membership, a line has no values, but is not shown as unknown. */
 export interface ChartLine extends MemberTenure {
   readonly series: string;
   readonly name: string;
@@ -39,7 +39,7 @@ export function lineAttributes({ colour, isMinor, isFilled }: ChartLine) {
     : { stroke: colour, strokeWidth: isFilled ? 1.75 : 1.25 };
 }
 
-/** A line's value at one moment. "idle": there was nothing to measure. "unknown": no data. */
+/** A line's value at one point in time. "idle": there was nothing to measure. "unknown": no data. */
 export function formatLineValue(
   line: ChartLine,
   row: SampleRow | undefined,
@@ -51,7 +51,7 @@ export function formatLineValue(
   return isIdle(line, row) ? 'idle' : 'unknown';
 }
 
-/** The value that the curve shows at a moment, which may be that of a sample just before. `at` null: the latest. */
+/** The curve's value at a time, which may come from a slightly earlier sample. `at` null: the latest value. */
 export function formatNearestValue(
   line: ChartLine,
   { rows, at }: { rows: readonly SampleRow[]; at: number | null },
@@ -72,7 +72,7 @@ function isIdle(line: ChartLine, row: SampleRow | undefined): boolean {
   return line.idleWhile !== undefined && seriesValueAt(row, line.idleWhile) !== null;
 }
 
-/** Whether all lines are unknown at this moment. */
+/** Whether all lines are unknown at this time. */
 export function areAllLinesUnknown(lines: readonly ChartLine[], row: SampleRow): boolean {
   return (
     lines.every((line) => seriesValueAt(row, line.series) === null && !isIdle(line, row)) &&

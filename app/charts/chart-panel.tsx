@@ -31,7 +31,7 @@ import { ZonedTimeAxis } from './time-axis-row.tsx';
 import { TimeBar } from './time-bar.tsx';
 import { isolatedLineGroup } from './use-chart.ts';
 
-/** The period that is read of a young cluster grows in these steps. */
+/** For a new cluster, the requested period grows in steps of this size. */
 const GROWTH_MS = 5 * 60_000;
 const FEW_SAMPLES = 10;
 const none: readonly never[] = [];
@@ -131,7 +131,7 @@ function Resolution({ recording: { fromUnixMs, toUnixMs, resolutionMs = 1000 } }
   );
 }
 
-/** Selects the moment of the address. Selections end with the panel. */
+/** Selects the time given in the URL. Selections are cleared when the panel unmounts. */
 function useSelections(heldUnixMs: number | null): void {
   useEffect(() => {
     hoveredTime.set(heldUnixMs);
@@ -156,7 +156,7 @@ function useRecordings({ series, clusterId, hostId }: ChartPanelProps, choice: P
     fleetStore,
     (value) => value?.clusters.find((one) => one.clusterId === clusterId)?.createdAtUnixMs ?? 0,
   );
-  // A shorter period comes in more detail.
+  // A shorter period is returned at a higher resolution.
   const ageMs = useDerivedFromNow((now) => Math.max(1, Math.ceil((now - createdAt) / GROWTH_MS)) * GROWTH_MS);
   const asked =
     choice.kind === 'latest' && hostId === undefined

@@ -1,5 +1,5 @@
 /**
- * One crosshair for all charts. The pointer or the arrow keys select a moment. Dragging, or Shift with arrow keys,
+ * One crosshair for all charts. The pointer or the arrow keys select a time. Dragging, or Shift with arrow keys,
  * selects a period; releasing or Enter zooms into it, Escape cancels.
  */
 import { type KeyboardEvent, type PointerEvent, type ReactNode, useContext, useState } from 'react';
@@ -24,7 +24,7 @@ const anchor = createStore<number | null>(null);
 
 const between = (a: number, b: number): Period => ({ fromUnixMs: Math.min(a, b), toUnixMs: Math.max(a, b) });
 
-/** Returns the function that ends a selection at a moment. */
+/** Returns the function that ends a selection at a given time. */
 function useSelectionEnd({ fromUnixMs, toUnixMs }: Period): (atUnixMs: number) => void {
   const inquiry = useContext(IncidentOverlayContext);
   return (to) => {

@@ -1,4 +1,4 @@
-/** Tells a late sample from a time that is really unknown. */
+/** Distinguishes a late sample from a real gap in the data. */
 import type { Period } from '../../electron/contract/period.ts';
 import type { Recording } from '../live/recording.ts';
 import { type ValuePeriod, groupIntoValuePeriods, type SampleRow } from '../live/rows.ts';

@@ -1,4 +1,4 @@
-/** The names of a chart's lines, with their values at the selected moment or the latest ones. */
+/** The names of a chart's lines, with their values at the selected time or the latest ones. */
 import { type ReactNode, useContext } from 'react';
 import { seriesValueAt, type SampleRow, rowAt } from '../live/rows.ts';
 import { useStore } from '../state/store.ts';
@@ -73,7 +73,7 @@ function mainLinesAt({ lines, recording }: Chart, at: number | null): ChartLine[
   return lines.filter((line) => !line.isMinor && (lineExistsAt(line, row) || seriesValueAt(row, line.series) !== null));
 }
 
-/** All values of one moment, beside the pointer. */
+/** All values at one time, beside the pointer. */
 export function ValuesTooltip({ chart, at }: { chart: Chart; at: number }) {
   const minors = chart.lines.filter(({ isMinor }) => isMinor);
   const values = mainLinesAt(chart, at).map((line) => (
@@ -95,7 +95,7 @@ export function ValuesTooltip({ chart, at }: { chart: Chart; at: number }) {
   );
 }
 
-/** Counts of different moments cannot be compared, so this goes back to the last row that has the most of them. */
+/** Counters from different times cannot be compared, so this finds the last row with the most values. */
 function commonTime({ recording: { rows }, lines }: Chart, at: number | null): number | null {
   const end = rowAt(rows, at)?.t ?? 0;
   const countIn = (row: SampleRow) => lines.filter(({ series }) => seriesValueAt(row, series) !== null).length;

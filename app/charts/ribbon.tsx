@@ -18,7 +18,7 @@ export interface StateStyle {
   readonly text: string;
   readonly colour: string;
   readonly ink?: string;
-  /** Trouble lies above its neighbours and has a minimum width, so that it shows on an axis of any length. */
+  /** A problem state is drawn on top and has a minimum width, so that it is visible on an axis of any length. */
   readonly severity?: number;
 }
 

@@ -12,7 +12,7 @@ export interface TimelineSpan extends Period {
 const LETTER_PX = 6.4;
 const MIN_LETTERS = 12;
 
-/** The newest spans get their names first. `left` and `room` are those of the name, in percent. */
+/** The newest spans get their names first. `left` and `room` position the name, in percent. */
 export function layoutSpans(spans: readonly TimelineSpan[], axis: Period, widthPx: number) {
   const widthOf = (letters: number) => (100 * (letters + 1) * LETTER_PX) / widthPx;
   let freeUpTo = 100;

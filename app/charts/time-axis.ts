@@ -44,7 +44,7 @@ export function timeLabels(period: Period, widthPx: number): { readonly t: numbe
   return labels.filter(({ x }, at) => at % every === 0 && x + labelPx / 2 <= widthPx + LABEL_GAP_PX);
 }
 
-/** A moment on a long axis has its day. */
+/** Includes the day if the axis is long. */
 export function formatAxisTime(atUnixMs: number, { fromUnixMs, toUnixMs }: Period): string {
   if (toUnixMs - fromUnixMs > SEASON_MS) return formatDateTime(atUnixMs);
   return `${toUnixMs - fromUnixMs > HALF_DAY_MS ? `${formatDay(atUnixMs)} ` : ''}${formatClock(atUnixMs)}`;

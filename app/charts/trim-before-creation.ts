@@ -1,4 +1,4 @@
-/** A young cluster's axis begins at its birth, and grows. */
+/** A new cluster's time axis begins at the cluster's creation, and grows. */
 import type { Recording } from '../live/recording.ts';
 import { seriesValueAt } from '../live/rows.ts';
 

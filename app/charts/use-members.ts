@@ -4,7 +4,7 @@ import { parsePeriodChoice, resolvePeriod } from '../live/period-choice.ts';
 import { useRouteQuery } from '../route/router.ts';
 import { useDerivedFromNow } from '../state/clock.ts';
 
-/** Those that were members during the selected period. The list keeps its identity while its content is the same. */
+/** The members during the selected period. The list keeps its identity while its content is the same. */
 export function useMembersOfPeriod(all: readonly MembershipPeriod[]): readonly MembershipPeriod[] {
   const choice = parsePeriodChoice(useRouteQuery());
   const text = useDerivedFromNow((now) =>

@@ -41,7 +41,7 @@ function ActionDialog({ action, onClose }: { action: Action; onClose: () => void
       asksWhy
       closesOnSuccess={['failover', 'heal', 'healAll'].includes(action.kind) || 'ttlMs' in action}
       confirm={destroys && { name }}
-      // With the right name. Otherwise the preview would be refused until the name is typed.
+      // Fill in the name. Otherwise the preview would be refused until the name is typed.
       order={destroys ? { ...action, confirmName: name } : action}
       preview={{
         ask: calls.actions.preview.call,

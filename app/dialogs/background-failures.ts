@@ -1,4 +1,6 @@
-/** Changes that failed after their dialog was closed. They are no operations, but the tray shows them until dismissed. */
+/**
+ * Changes that failed after their dialog was closed. They are not operations, but the tray shows them until dismissed.
+ */
 import { type MutationOptions, useMutation } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
 import { createStore } from '../state/store.ts';

@@ -1,5 +1,5 @@
 /**
- * The dialog of every change: a form gives an order, the engine previews it, the operator agrees, and it runs. `run`
+ * The dialog of every change: a form builds a request, the engine previews it, the operator agrees, and it runs. `run`
  * gets the preview that is on the screen, so the consent that it sends is the one that the operator has read.
  */
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
@@ -30,7 +30,7 @@ interface Terms {
   readonly size?: ComponentProps<typeof Dialog>['size'];
   /** Shown beside the buttons. */
   readonly note?: string;
-  /** false keeps it from running. A preview's `refusals` do so too. */
+  /** false keeps the change from running. A preview's `refusals` do so too. */
   readonly mayRun?: boolean;
   /** Each of these must be ticked, and so must a preview's `losses` and `downgrade`. */
   readonly accept?: readonly (false | { label: string; hint?: string })[];
@@ -55,7 +55,7 @@ export interface PreviewConfig<Order, Shown> {
   readonly busy?: string;
   /** The button that leads from the form to the preview. Without it, the preview stands below the form. */
   readonly button?: { label: string; testId?: string } | undefined;
-  /** It follows the operator's typing, or the cluster's state. */
+  /** Whether the preview refreshes as the operator types, or as the cluster's state changes. */
   readonly follows?: 'typing' | 'cluster';
 }
 
@@ -75,14 +75,14 @@ interface Props<Order, Shown, Result> extends Terms {
   readonly onClose: () => void;
   readonly cluster?: ChangedCluster;
   readonly closeLabel?: string | undefined;
-  /** That of the button that runs the change. */
+  /** The test id of the button that runs the change. */
   readonly testId?: string;
 
   /** The form. */
   readonly children?: ReactNode;
   readonly formButton?: DialogButton;
   readonly runsOnEnter?: boolean;
-  /** What the form asks for. null: a field is missing or wrong. */
+  /** The request built from the form. null: a field is missing or wrong. */
   readonly order: Order | null;
   readonly preview?: PreviewConfig<NoInfer<Order>, Shown>;
 
@@ -139,7 +139,7 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
   const isFormOnly = preview?.button !== undefined && !hasLeftForm;
   const isOpenToChange = sent === null && !isPending;
 
-  // Another order or a new preview needs a new confirmation.
+  // A changed request or a new preview needs a new confirmation.
   const subject = JSON.stringify([formId, round, order]);
   const asked = usePreviewOf(isFormOnly ? null : order, preview, { subject, enabled: isOpenToChange });
   const shown = isOpenToChange ? asked.shown : sending.variables?.shown;
@@ -284,7 +284,7 @@ const column = 'grid grid-cols-[minmax(0,1fr)] gap-3';
 const operationIdOf = (result: unknown) => (result as { operationId?: string } | undefined)?.operationId ?? null;
 const isRefused = (shown: AnyPreview) => Boolean(shown?.refusals?.length);
 
-/** `isOutdated`: what is shown belongs to what was typed before. */
+/** `isOutdated`: the displayed preview belongs to earlier input. */
 function usePreviewOf<Order, Shown>(
   order: Order | null,
   preview: PreviewConfig<Order, Shown> | undefined,

@@ -18,7 +18,7 @@ import { Prose } from '../ui/prose.tsx';
 
 const ended = new Set<OperationStep['state']>(['succeeded', 'unchanged', 'skipped', 'failed', 'unknown']);
 
-/** These examine the hosts first, and only then know most of their steps. */
+/** These operations examine the hosts first, and only then know most of their steps. */
 const DEFAULT_STEPS: Partial<Record<Operation['kind'], number>> = { labUp: 30, clusterCreate: 30, clusterRestore: 30 };
 
 /** Keyed by operation id, so that the dialog and the tray agree. */
@@ -42,7 +42,7 @@ export function OperationProgress({ operation }: { operation: Operation }) {
           {operation.state}
         </span>
         <span className="ml-auto text-xs text-faint">
-          {/* No total: an operation may find further steps on its way. */}
+          {/* No total: an operation may find further steps as it runs. */}
           {done > 0 && `${plural(done, 'step')} done · `}
           {formatDuration(Math.max(0, (operation.endedAtUnixMs ?? now) - operation.startedAtUnixMs))}
         </span>
@@ -193,7 +193,7 @@ export function progressRatio({ operationId, kind, state, steps }: Operation): n
   const before = shown.get(operationId) ?? { done: 0, ratio: 0 };
   const done = steps.reduce((sum, step) => sum + (ended.has(step.state) ? 1 : (step.progressRatio ?? 0)), 0);
   if (done <= before.done) return before.ratio;
-  // Half a step stays empty while it runs, because more may follow.
+  // Half a step stays empty while the operation runs, because more may follow.
   const left = Math.max(steps.length + 0.5, DEFAULT_STEPS[kind] ?? 0) - before.done;
   const ratio = before.ratio + ((1 - before.ratio) * (done - before.done)) / left;
   shown.set(operationId, { done, ratio });

@@ -21,7 +21,7 @@ import { type JournalLine, journalLineKey } from './lines.ts';
 import { UnreachableLogSources, SourceToggles } from './source-strip.tsx';
 
 export interface JournalViewProps {
-  /** The component's `key` must change with it. */
+  /** The component's `key` must change whenever this scope changes. */
   readonly of: JournalScope;
   /** For the name of a saved file. */
   readonly name: string;

@@ -45,12 +45,12 @@ function merge(older: readonly JournalLine[], newer: readonly JournalLine[]): Jo
   return [...merged, ...older.slice(next)];
 }
 
-/** The place of the first line, to request earlier ones. null: there are no lines. */
+/** The position of the first line, to request earlier ones. null: there are no lines. */
 export function firstLineCursor(lines: readonly JournalLine[]): JournalCursor | null {
   return placeOf(lines.toReversed());
 }
 
-/** The place of the last line, to request later ones. null: there are no lines. */
+/** The position of the last line, to request later ones. null: there are no lines. */
 export function lastLineCursor(lines: readonly JournalLine[]): JournalCursor | null {
   return placeOf(lines);
 }

@@ -10,10 +10,10 @@ import { followStream } from './follow.ts';
 
 export const fleetStore = createStore<FleetSnapshot | null>(null);
 
-/** Between two snapshots. Notifications do not depend on them. */
+/** The interval between two snapshots. Notifications do not depend on them. */
 const intervalsMs: Record<WindowActivity, number> = { active: 250, idle: 1000, hidden: 5000 };
 
-/** Keeps `fleet` current. Called once. */
+/** Keeps `fleetStore` current. Called once. */
 export function watchFleet(): void {
   let stop = followFleet();
   windowActivity.subscribe(() => {
@@ -30,7 +30,7 @@ function followFleet(): () => void {
     onValue: (snapshot) => {
       syncEngineClock(snapshot.atUnixMs);
       fleetStore.set(snapshot);
-      // Only after `fleet.set`. Otherwise the old snapshot would briefly be shown as current.
+      // Only after `fleetStore.set`. Otherwise the old snapshot would briefly be shown as current.
       recordEngineHeartbeat(Math.max(1000, intervalMs));
     },
     whenItEnds: 'reopen',

@@ -9,7 +9,7 @@ export interface HostRowData {
   /** null: not known yet. */
   readonly health: HostHealthSummary | null;
   readonly nodes: readonly NodeView[];
-  /** Its findings, without those that another host on the same computer shows already. */
+  /** The host's findings, without those that another host on the same computer shows already. */
   readonly shownReasons: DeduplicatedReasons;
 }
 

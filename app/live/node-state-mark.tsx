@@ -3,7 +3,7 @@ import { cn } from '../ui/class-names.ts';
 import { NodeCondition } from '../ui/condition.tsx';
 import type { NodeState } from './node-state.ts';
 
-/** How a node is, in a word. The sick node stands out, and one that only lacks its peers is grey. */
+/** A node's state in one word. A faulty node is highlighted, and a node that only lacks its peers is grey. */
 export function NodeStateMark({ state: { condition, trouble, isWaiting } }: { state: NodeState }) {
   if (isWaiting)
     return (

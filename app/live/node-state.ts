@@ -1,4 +1,4 @@
-/** How a node is shown. Only a node that the engine has diagnosed has a colour of trouble. */
+/** How a node is shown. Only a node that the engine has diagnosed gets a warning colour. */
 import type { Diagnosis } from '../../electron/contract/diagnoses.ts';
 import type { ClusterView, NodeView } from '../../electron/contract/model.ts';
 import { useEngineConnected } from '../state/connection.ts';
@@ -7,9 +7,9 @@ export interface NodeState {
   readonly condition: NodeView['condition'];
   /** The most serious first. */
   readonly diagnoses: readonly Diagnosis[];
-  /** null: nothing is known to be wrong with it. */
+  /** null: nothing is known to be wrong with the node. */
   readonly trouble: { readonly word: string; readonly level: Diagnosis['level'] } | null;
-  /** It is well, but too few of the others are. */
+  /** The node is healthy, but too few of its peers are. */
   readonly isWaiting: boolean;
 }
 

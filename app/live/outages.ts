@@ -43,7 +43,7 @@ export function updateOutages(
   const after = new Map(
     clusters.map((cluster) => {
       const known = before.get(cluster.clusterId);
-      // Losing sight of an outage does not end it.
+      // An outage does not end just because the cluster's health becomes unknown.
       if (known && cluster.health.level === 'unknown') return [cluster.clusterId, known];
       if (!isOut(cluster)) return [cluster.clusterId, null];
       return [cluster.clusterId, known ?? { sinceUnixMs: atUnixMs, isWitnessed: known === null }];
@@ -54,7 +54,7 @@ export function updateOutages(
   return isSame ? before : after;
 }
 
-/** Unknown counts once the engine names a cause. It names none while it connects, or creates the cluster. */
+/** Unknown health counts once the engine names a cause, which it does not while connecting or creating the cluster. */
 function isOut({ health, diagnoses = [] }: ClusterView): boolean {
   return health.level === 'bad' || (health.level === 'unknown' && diagnoses.length > 0);
 }

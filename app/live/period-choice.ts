@@ -62,7 +62,7 @@ export function formatPeriodChoice(choice: PeriodChoice): string {
   return name === undefined || choice.lengthMs === recentPeriodPresets[0].value ? '' : `last=${name}`;
 }
 
-/** The settings of an address that select this period and, in it, this moment. */
+/** The URL query parameters that select this period, and this time within it. */
 export function periodQueryParams(choice: PeriodChoice, atUnixMs: number | null = null): Record<string, string | null> {
   const at = atUnixMs === null ? null : new Date(atUnixMs).toISOString();
   return {
@@ -74,7 +74,7 @@ export function periodQueryParams(choice: PeriodChoice, atUnixMs: number | null 
   };
 }
 
-/** The moment that an address selects. null: none. */
+/** The time that a URL query selects. null: none. */
 export function selectedTimeIn(query: string): number | null {
   const at = Date.parse(new URLSearchParams(query).get('at') ?? '');
   return at >= 0 ? at : null;
@@ -84,7 +84,7 @@ export function resolvePeriod(choice: PeriodChoice, nowUnixMs: number): Period {
   return choice.kind === 'fixed' ? choice : { fromUnixMs: nowUnixMs - choice.lengthMs, toUnixMs: nowUnixMs };
 }
 
-/** Five minutes around a moment. The period never ends after `nowUnixMs`. */
+/** Five minutes around a time. The period never ends after `nowUnixMs`. */
 export function periodChoiceAround(atUnixMs: number, nowUnixMs: number): PeriodChoice {
   const halfMs = recentPeriodPresets[0].value / 2;
   return endingBy({ fromUnixMs: atUnixMs - halfMs, toUnixMs: atUnixMs + halfMs }, nowUnixMs);

@@ -22,7 +22,7 @@ export interface Recording extends Period {
   readonly notice: string | null;
   /** Interval between the stored samples. Missing: a second. */
   readonly resolutionMs?: number;
-  /** It is of the previous period, while the wanted one is being loaded. */
+  /** The data belongs to the previous period, because the requested period is still loading. */
   readonly isOutdated?: boolean;
 }
 
@@ -50,9 +50,9 @@ function keep(question: string, recording: Recording): void {
 }
 
 /**
- * null: not loaded yet, or no `choice`. After a change of period, the previous recording stays until the new one is loaded. React
- * renders a recording in a transition, so all charts switch to a new moment together, even on a busy computer.
- * The history is read again whenever `revision` changes.
+ * null: not loaded yet, or no `choice`. After a change of period, the previous recording stays until the new one is
+ * loaded. React renders a recording in a transition, so all charts switch to new data together, even on a busy
+ * computer. The history is read again whenever `revision` changes.
  */
 export function useRecording(keys: readonly string[], choice: PeriodChoice | null, revision = ''): Recording | null {
   const question = JSON.stringify([keys, choice]);

@@ -1,6 +1,6 @@
 /**
- * History as rows for charts: one row per moment, with all series of a screen. Rows are immutable, so charts can be
- * memoised. There are at most `MAX_CHART_POINTS`: rows that are closer together are merged.
+ * History as rows for charts: one row per sample time, with all series of a screen. Rows are immutable, so charts can
+ * be memoised. There are at most `MAX_CHART_POINTS`: rows that are closer together are merged.
  */
 import { mergeValues, splitSeriesKey } from '../../electron/contract/metrics.ts';
 import type { SeriesBatch } from '../../electron/contract/series.ts';
@@ -10,18 +10,18 @@ export const MAX_CHART_POINTS = 600;
 type Columns = Pick<SeriesBatch, 'atUnixMs' | 'series'>;
 
 /**
- * One moment. Its values stay in the columns in which they arrived, because creating an object per row takes ten times
- * as long.
+ * One point in time. Its values stay in the columns in which they arrived, because creating an object per row takes ten
+ * times as long.
  */
 export interface SampleRow {
   /** Unix milliseconds on the engine's clock. */
   readonly t: number;
   readonly columns: Columns['series'];
-  /** The position of its values in each column. */
+  /** The position of the row's values in each column. */
   readonly index: number;
 }
 
-/** The value of a series at that moment. null: unknown. */
+/** The value of a series in this row. null: unknown. */
 export function seriesValueAt(row: SampleRow | undefined, series: string): number | null {
   return row?.columns[series]?.[row.index] ?? null;
 }

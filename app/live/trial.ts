@@ -52,7 +52,7 @@ export function watchTrial(): void {
   });
 }
 
-/** A drill has clients of its own, and the others replace the data. */
+/** Operations that pause the load: a drill has its own clients, and the others replace the data. */
 const WITHOUT_LOAD: ReadonlySet<Operation['kind']> = new Set(['drillRun', 'clusterRestore', 'clusterRecover']);
 
 function loadedCluster(): string | undefined {

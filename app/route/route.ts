@@ -78,7 +78,7 @@ export function formatRoute(route: Route): string {
   return `#/cluster/${route.clusterId}/${route.tab}${detail === '' ? '' : `/${detail}`}`;
 }
 
-/** The address of `route` with the period and the moment of `query`, if the screen has a time. */
+/** The address of `route` with the period and the selected time of `query`, if the screen has a time. */
 export function formatRouteAtTime(route: Route, query: string): string {
   const hasTime = route.screen === 'cluster' || route.screen === 'host' || route.screen === 'incidents';
   // With "last", the page of incidents would explain that period instead of showing its table.

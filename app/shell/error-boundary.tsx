@@ -2,7 +2,7 @@ import { Component, type ReactNode } from 'react';
 import { Button } from '../ui/button.tsx';
 
 interface Props {
-  /** When it changes, the error is forgotten. */
+  /** The error is cleared when this value changes. */
   readonly place?: unknown;
   readonly children: ReactNode;
 }

@@ -15,7 +15,7 @@ export function usePageTitle(route: Route): void {
   const screen = route.screen === 'settings' ? 'preferences' : route.screen;
   const place = cluster ?? upperFirst(screen);
   useEffect(() => {
-    // Without rendering, because the task bar also shows the title of a hidden window.
+    // Updates outside React, because the task bar also shows the title of a hidden window.
     const update = () => {
       const unread = countUnreadIncidents(incidentsStore.get());
       document.title = `${unread > 0 ? `(${unread}) ` : ''}${place} · Synod`;

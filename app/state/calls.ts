@@ -31,13 +31,13 @@ const always = { networkMode: 'always', retry: false, gcTime: 0 } as const;
 
 export const queryClient = new QueryClient({
   defaultOptions: {
-    // Many questions run commands on hosts, so the window's focus does not repeat them.
+    // Many queries run commands on hosts, so the window's focus does not repeat them.
     queries: { ...always, refetchOnWindowFocus: false, refetchOnReconnect: false },
     mutations: always,
   },
 });
 
-// Questions that failed are asked again when the engine is back. Changes are not.
+// Failed queries are retried when the engine is back. Mutations are not.
 let lastClient: EngineClient | null = null;
 connection.subscribe(() => {
   const { client } = connection.get();
@@ -49,12 +49,12 @@ connection.subscribe(() => {
 // A button must be disabled before a second click can arrive. The default is a timer, which input overtakes.
 notifyManager.setScheduler(queueMicrotask);
 
-/** Makes a query ask again whenever `occasion` changes. */
+/** Refetches a query whenever `occasion` changes. */
 export function refetchOnChange<O extends { queryKey: readonly unknown[] }>(occasion: string, options: O): O {
   return { ...options, queryKey: [...options.queryKey, occasion] };
 }
 
-/** Makes a query wait before it asks. While the operator types or scrolls, only the last question is sent. */
+/** Delays a query, so that only the last request is sent while the operator types or scrolls. */
 export function debouncedQuery<O extends { queryFn: (context: QueryFunctionContext) => unknown }>(
   delayMs: number,
   options: O,
@@ -68,7 +68,7 @@ export function debouncedQuery<O extends { queryFn: (context: QueryFunctionConte
   return { ...options, queryFn };
 }
 
-/** Asks again wherever the answer of this call is on the screen. */
+/** Refetches every query of this call that is on the screen. */
 export function refreshQueries(asked: { key: () => readonly unknown[] }): void {
   void queryClient.invalidateQueries({ queryKey: asked.key() });
 }

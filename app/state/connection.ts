@@ -82,7 +82,7 @@ export function engine(): EngineClient {
   return client;
 }
 
-/** What carries the calls of `engine()`. Throws if there is no connection. */
+/** The transport for the calls of `engine()`. Throws if there is no connection. */
 export function engineLink(): Link {
   if (currentLink === null) throw new Error(NO_CONNECTION);
   return currentLink;
@@ -93,7 +93,7 @@ let retryNow: (() => void) | null = null;
 let silence: ReturnType<typeof setTimeout> | undefined;
 
 function usePort(port: MessagePort): void {
-  // Before the link listens, so that a call which fails for it finds the connection lost.
+  // Registered before the link's listener, so that the connection is marked as lost before any call fails.
   port.addEventListener('close', () => {
     if (currentLink === link) lost(null);
   });

@@ -13,7 +13,7 @@ function firstField(popup: HTMLElement | null): HTMLElement | undefined {
   return fields.find((field) => field.checkVisibility() && !field.matches('[type=radio]:not(:checked)'));
 }
 
-/** Some fields come with the engine's answer. The first gets the focus, unless the operator has acted meanwhile. */
+/** Some fields appear only after the engine responds. The first gets the focus, unless the operator has acted. */
 function awaitField(popup: HTMLElement): void {
   const observer = new MutationObserver(() => {
     const field = firstField(popup);
@@ -80,7 +80,7 @@ export function Dialog(props: {
         <Base.Popup
           ref={popup}
           initialFocus={() => props.size === 'full' || initialFocus(popup.current)}
-          // It would cover the page that a link leads to.
+          // Close on a link click, because the dialog would cover the linked page.
           onClick={({ target }) => target instanceof Element && target.closest('a[href^="#/"]') && props.onClose()}
           className={cn(
             'fixed top-[8vh] left-1/2 z-50 flex max-h-[84vh] max-w-[calc(100vw-48px)] -translate-x-1/2 flex-col rounded-xl border border-edge/70 bg-panel shadow-2xl shadow-black/40 outline-none transition-[opacity,scale] duration-150 data-[ending-style]:scale-[0.98] data-[ending-style]:opacity-0 data-[starting-style]:scale-[0.98] data-[starting-style]:opacity-0',

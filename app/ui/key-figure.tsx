@@ -39,7 +39,7 @@ export function KeyFigureRow(props: {
 export function KeyFigure(props: {
   term: string;
   note?: string;
-  /** The figure shows trouble. */
+  /** The figure indicates a problem. */
   tone?: 'warn' | 'bad' | undefined;
   /** The page that says more. */
   href?: string | undefined;

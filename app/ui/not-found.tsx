@@ -2,7 +2,7 @@ import { formatRoute } from '../route/route.ts';
 
 const endings = { Cluster: 'destroyed', Host: 'removed' };
 
-/** In place of the screen of something that the address names and the fleet does not have. */
+/** Shown when the URL names something that is not in the fleet. */
 export function NotFound({ kind, id }: { kind: keyof typeof endings; id: string }) {
   return (
     <div className="p-10 text-center">

@@ -41,7 +41,7 @@ export function useForm<Values extends object, Order = never>(
     order: problems.size === 0 ? (parsed ?? null) : null,
     /** The properties of a `CheckField`. */
     check: (name: keyof Values) => ({ checked: values[name] === true, onChange: setter(name) }),
-    /** The properties of a `Segmented`, or of another control that reports its value instead of an event. */
+    /** The properties of a `SegmentedControl`, or of another control that reports its value instead of an event. */
     choice: <Name extends keyof Values>(name: Name) => ({
       value: values[name],
       onChange: (value: Values[Name]) => setter(name)(value),

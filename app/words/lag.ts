@@ -6,6 +6,6 @@ import { formatCompact } from './format.ts';
 export function describeLag({ position, condition }: Pick<NodeView, 'position' | 'condition'>): string | null {
   if (position === undefined) return null;
   if (position.lagSlots > 0) return `${formatCompact(position.lagSlots)} behind`;
-  // The others may have gone on without it.
+  // The other nodes may have advanced without this node.
   return condition === 'minority' ? null : 'in sync';
 }

@@ -1,4 +1,4 @@
-/** Why a host in the state `authFailed` cannot be used. Often it was not even asked. */
+/** Why a host in the state `authFailed` cannot be used. Often the host was not even contacted. */
 import type { Failure } from '../../electron/contract/model.ts';
 
 interface LoginProblem {

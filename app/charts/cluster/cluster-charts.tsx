@@ -12,7 +12,7 @@ import { AvailabilityLane, LeaderLanes } from './lanes.tsx';
 
 export type ChartSet = keyof ReturnType<typeof chartGroups>;
 
-/** `members`: present and former ones. */
+/** `members`: present and former members. */
 export default memo(function ClusterCharts(props: {
   clusterId: string;
   name: string;

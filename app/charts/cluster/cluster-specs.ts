@@ -34,7 +34,7 @@ export function chartOfMetric(metric: MetricName, members: readonly MembershipPe
   }
   const chart = { ...chartStyleOf(metric), lines: [...lines.values()] };
   if (metric !== 'decidedUpTo') return chart;
-  // This line covers the nodes that are level, so a node's colour appears only where it falls behind.
+  // This line covers the nodes that are in sync, so a node's colour appears only where it falls behind.
   const reached = { ...themedChartLine(REACHED_SLOT_SERIES, 'committed', 'dim'), isFilled: true } as const;
   return { ...chart, lines: [...chart.lines, reached], derive: withLagSeries, annotate: lagSpans };
 }

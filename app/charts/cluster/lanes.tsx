@@ -21,7 +21,7 @@ const serviceStyles = {
   stopped: { text: 'not served', colour: 'var(--color-bad)', severity: 2 },
 } as const;
 
-/** Nodes are sampled at different moments, so they seem to disagree this long after each election. */
+/** Nodes are sampled at different times, so they seem to disagree this long after each election. */
 const SAMPLING_MS = 3000;
 
 /** Each incident underlines its period, and links to its page. */

@@ -1,4 +1,4 @@
-/** How far each node's log has come. Nodes are sampled at different moments, which must not look like a lag. */
+/** The progress of each node's log. Nodes are sampled at different times, which must not appear as a lag. */
 import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { Recording } from '../../live/recording.ts';
 import { seriesValueAt, groupIntoValuePeriods, type SampleRow, columnsToRows } from '../../live/rows.ts';
@@ -9,7 +9,7 @@ import type { TimelineSpan } from '../spans.tsx';
 const DECIDED = '/decidedUpTo';
 /** The samples of one row were taken within this time. */
 const SKEW_MS = 2000;
-/** They are not further apart than this for many rows on end. */
+/** A row's samples do not stay further apart than this for many consecutive rows. */
 const DEFAULT_SKEW_MS = 1500;
 const STEADY_ROWS = 5;
 
@@ -48,7 +48,7 @@ export function withLagSeries(rows: readonly SampleRow[]): readonly SampleRow[] 
       (slot, node) => slot !== null && slot !== heads[at] && (slot < due || isSteadilyBehind(at, node)),
     );
   });
-  // The lag began when the node came to stand still.
+  // The lag began when the node stopped making progress.
   for (let at = rows.length - 2; at >= 0; at--)
     lagging[at] = (slots[at] ?? []).map((slot, node) => {
       const isStuck = lagging[at + 1]?.[node] && slot === slots[at + 1]?.[node] && slot !== heads[at];

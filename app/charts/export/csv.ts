@@ -2,7 +2,7 @@ import { seriesValueAt } from '../../live/rows.ts';
 import { type ChartLine, lineName } from '../chart-line.ts';
 import type { Chart } from '../use-chart.ts';
 
-/** A chart as CSV (RFC 4180): one row per moment, one column per line, times in UTC. Unknown values are empty. */
+/** A chart as CSV (RFC 4180): one row per sample time, one column per line, times in UTC. Unknown values are empty. */
 export function chartToCsv(chart: Pick<Chart, 'unit' | 'lines' | 'recording'>): string {
   const header = ['time (UTC)', ...chart.lines.map((line) => csvColumnName(chart, line))];
   const rows = chart.recording.rows.map((row) => [

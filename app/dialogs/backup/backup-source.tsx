@@ -1,4 +1,4 @@
-/** Selects a backup, on this computer or in a store, and has the engine fetch and decrypt it. */
+/** Selects a backup, on this computer or at a backup destination, and has the engine fetch and decrypt it. */
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { FileArchive } from 'lucide-react';
 import { useState } from 'react';
@@ -16,7 +16,7 @@ import { AgeIdentityField, isCompleteAgeIdentity, BackupLocationFields, useBacku
 
 type Picked = Omit<FetchRequest, 'identity'>;
 
-/** `first`: the name or path of the backup that is selected at first. `path`: of a plain file, once there is one. */
+/** `first`: the name or path of the initially selected backup. `path`: the unencrypted file, once available. */
 export function useBackupSource(first?: string) {
   const [picked, pick] = useState<Picked | null>(first === undefined ? null : { from: first });
   const [identity, setIdentity] = useState('');
@@ -88,7 +88,7 @@ function Stored({ picked, pick }: Pick<BackupSource, 'picked' | 'pick'>) {
   );
 }
 
-/** Asks for the key of an encrypted backup, and shows how fetching goes. `failure`: of reading the plain file. */
+/** Asks for an encrypted backup's key, and shows the fetch's progress. `failure`: an error from reading the file. */
 export function BackupSourceProgress({ source, failure }: { source: BackupSource; failure?: Error | null }) {
   const { isEncrypted, identity, setIdentity, opened } = source;
   return (
@@ -106,7 +106,7 @@ export function BackupSourceProgress({ source, failure }: { source: BackupSource
   );
 }
 
-/** For a file that could not be read as it is. */
+/** Offers to enter a key for a file that could not be read without one. */
 export function DecryptionKeyPrompt({ source }: { source: BackupSource }) {
   if (source.isEncrypted || source.path !== source.picked?.from) return null;
   return (

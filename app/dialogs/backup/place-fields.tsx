@@ -1,4 +1,4 @@
-/** A store that the operator names, with its login, and what it holds. */
+/** A backup location that the operator enters, with its credentials and its contents. */
 import { useMutation } from '@tanstack/react-query';
 import { calls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
@@ -17,7 +17,7 @@ export function useBackupLocation() {
   return { form, listing };
 }
 
-/** `verb`: the text of the button that lists it. */
+/** `verb`: the text of the button that lists the location's backups. */
 export function BackupLocationFields({ place, verb }: { place: ReturnType<typeof useBackupLocation>; verb: string }) {
   const { form, listing } = place;
   return (

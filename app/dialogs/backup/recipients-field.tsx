@@ -2,7 +2,7 @@ import { recipientsSchema } from '../../../cluster-node/shared/contract/services
 import { TextField } from '../../ui/field.tsx';
 import type { FormFields } from '../../ui/use-form.ts';
 
-/** null: one of them is no public key of age. */
+/** null: an entry is not an age public key. */
 export function parseAgeRecipients(text: string): string[] | null {
   return recipientsSchema.safeParse(text.split(/[\s,]+/).filter(Boolean)).data ?? null;
 }

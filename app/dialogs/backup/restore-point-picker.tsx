@@ -1,4 +1,4 @@
-/** Selects a moment for a restore: its store, the periods that the store has, and a time or a revision. */
+/** Selects a restore point: a backup destination, one of its restorable periods, and a time or a revision. */
 import { History } from 'lucide-react';
 import { locationOf } from '../../../cluster-node/shared/contract/services/backups.ts';
 import { firstSecondOf } from '../../../cluster-node/shared/contract/services/periods.ts';
@@ -73,7 +73,7 @@ export function RestorePointPicker({ source }: { source: RestorePointSource }) {
   );
 }
 
-/** A click takes a period's cluster and its end. */
+/** Clicking a period selects its cluster, and its end as the restore point. */
 function Periods({ found, source }: { found: ScheduledBackups; source: RestorePointSource }) {
   const { periods = [], backups, unknown } = found;
   const hasSeveral = new Set(periods.map(({ clusterId }) => clusterId)).size > 1;
@@ -206,7 +206,7 @@ function Refusal({ source }: { source: RestorePointSource }) {
   );
 }
 
-/** Stands in place of the picker once the moment is there. */
+/** Replaces the picker once the log has been replayed to the restore point. */
 export function SelectedRestorePoint({ source: { replayed, reset } }: { source: RestorePointSource }) {
   if (replayed === null) return null;
   const { clusterName, revision, createdAtUnixMs } = replayed.manifest;

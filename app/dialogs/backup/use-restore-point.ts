@@ -1,4 +1,4 @@
-/** What the operator has chosen for a restore to a moment, and the replay that makes a backup of it. */
+/** The operator's choices for a point-in-time restore, and the replay that creates a backup of that point. */
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import type { RestoreTarget } from '../../../cluster-node/shared/contract/services/replay.ts';

@@ -4,14 +4,14 @@ import { FailureNote } from '../../ui/failure-note.tsx';
 import { SelectField } from '../../ui/field.tsx';
 import { formatDate } from '../../words/format.ts';
 
-/** No name of an intermediate has a space. */
+/** Cannot clash with the name of an intermediate CA, which never contains a space. */
 const OWN = 'own CA';
 
 interface Props {
   /** The name of an intermediate. null: the cluster's own CA. undefined: as before. */
   readonly value: string | null | undefined;
   readonly onChange: (ca: string | null | undefined) => void;
-  /** The cluster exists. */
+  /** The cluster already exists, so it can keep its current CA. */
   readonly canKeep?: boolean;
 }
 

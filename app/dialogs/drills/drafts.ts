@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { persistedStore } from '../../state/preferences.ts';
 
 const drillDraftsSchema = z.object({
-  /** A drill of the library, or a key of `texts`. null: the first of the library. */
+  /** The open drill: a name in the library, or a key of `texts`. null: the first of the library. */
   opened: z.string().nullable(),
   /** Changed drills by name. Those that are not in the library have a space in their key, which no name has. */
   texts: z.array(

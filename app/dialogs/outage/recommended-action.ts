@@ -1,4 +1,4 @@
-/** The engine's way out as a line and buttons, for a cluster's status band and its card. */
+/** The engine's recommended step as a line and buttons, for a cluster's status band and its card. */
 import type { Runbook } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 import { formatList } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { type ClusterView, mayBeActiveFault } from '../../../electron/contract/model.ts';
@@ -18,7 +18,7 @@ export interface RecommendedAction {
   readonly runbook: Runbook | undefined;
 }
 
-/** More would not be read in an emergency. */
+/** Nobody would read more buttons than this in an emergency. */
 const MAX_ACTIONS = 2;
 /** What fits into a line of the smaller windows. */
 const MAX_CHARACTERS = 130;

@@ -1,4 +1,4 @@
-/** Recovers a cluster from a lost majority: the account of the loss, the confirmation, then the progress. */
+/** Recovers a cluster from a lost majority: the data loss report, the confirmation, then the progress. */
 import { useState } from 'react';
 import type { DataLossReport, RecoveredNode } from '../../../electron/contract/recovery.ts';
 import { recoveredColumns } from '../../../electron/contract/tables.ts';
@@ -76,7 +76,7 @@ function RecoveryOf({ cluster: { clusterId, name, remedies }, onClose }: Cluster
   );
 }
 
-/** What is left of each node, and the account of the loss. `without`: ids of the nodes that the operator leaves out. */
+/** What is left of each node, and the data loss report. `without`: ids of the nodes that the operator leaves out. */
 function NodesLeft(props: {
   nodes: readonly RecoveredNode[];
   without: readonly string[];

@@ -38,7 +38,7 @@ export function markIncidentsRead(): void {
     .catch(() => {});
 }
 
-/** The page that explains an incident. That of a host is the host's own. */
+/** The page that explains an incident. For an incident on a host, this is the host's page. */
 export function incidentUrl(incident: Incident, nowUnixMs = engineNow()): string {
   const { clusterId, hostId, endedAtUnixMs } = incident;
   const whole = periodAround(incident, Math.floor(nowUnixMs / 1000) * 1000, incidentsStore.get());

@@ -1,4 +1,4 @@
-/** The cells with which every table of nodes begins: the node with its host, and how it is. */
+/** The cells with which every table of nodes begins: the node with its host, and its state. */
 import type { ReactNode } from 'react';
 import { describeAuthor } from '../../../electron/contract/authors.ts';
 import type { NodeView } from '../../../electron/contract/model.ts';

@@ -28,7 +28,7 @@ export function AddHostDialog(props: {
     return login === null || typeof labels === 'string' ? null : { ...login, labels: changedLabels(undefined, labels) };
   });
   const [isEditing, setEditing] = useState(true);
-  /** The last attempt. It is in the fleet, whether it worked or not. */
+  /** The host from the last attempt. It is in the fleet, whether or not the login worked. */
   const [tried, setTried] = useState<HostView | null>(null);
   const takeBack = async () => {
     if (tried === null) return;
@@ -89,7 +89,7 @@ export function AddHostDialog(props: {
         ];
       }}
     >
-      {/* The field says it, unless there is another way than another file. */}
+      {/* The field already shows a key error. Repeat it only if there is a remedy besides choosing another file. */}
       <FailureNote failure={isKeyWrong && failure.remedies?.length === 1 ? null : failure} />
       <LoginFields form={form} keyProblem={isKeyWrong ? failure.message : undefined} />
       <LabelsField text={form.values.labels} onChange={(labels) => form.set({ labels })} />
@@ -97,7 +97,7 @@ export function AddHostDialog(props: {
   );
 }
 
-/** No answer of the operator helps: only another address or login does. */
+/** Whether the address or login must be corrected, because no answer from the operator can help. */
 function needsCorrection({ reachability: { state, failure } }: HostView): boolean {
   return state === 'unreachable' || (state === 'authFailed' && !loginProblemOf(failure).takesSecret);
 }

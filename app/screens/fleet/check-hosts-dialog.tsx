@@ -272,7 +272,7 @@ interface Checked {
   readonly links: readonly { verdict: Verdict }[];
 }
 
-/** The result of a check of hosts in one sentence. Only a failure stands in the way of a cluster. */
+/** The result of a check of hosts in one sentence. Only a failure prevents creating a cluster. */
 export function checkVerdict({ hosts, links }: Checked): { verdict: Verdict; headline: string; detail: string } {
   /** "swap on db1 and db2". */
   const found = (wanted: Verdict) => {

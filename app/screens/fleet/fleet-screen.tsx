@@ -30,7 +30,7 @@ import { NoCluster } from './no-cluster.tsx';
 
 const provisioning = new Set(['labUp', 'labDown', 'clusterCreate', 'clusterDestroy', 'hostReboot']);
 
-/** These have buttons, and the other jobs are in the menu. */
+/** These jobs have buttons, and the other jobs are in the menu. */
 const FREQUENT = new Set<FleetDialog>(['addHost', 'checkHosts', 'createCluster']);
 
 const open = (kind: FleetDialog, hostIds?: string[]) => openDialog({ kind, hostIds });

@@ -8,7 +8,7 @@ export function isUsableHost({ reachability: { state, failure } }: HostView): bo
   return state === 'reachable' || (state === 'unknown' && failure === null);
 }
 
-/** The fewest hosts on which a cluster outlives a failure. */
+/** The fewest hosts on which a cluster survives a failure. */
 export const DEFAULT_HOST_COUNT = 3;
 
 /** The usable hosts without a node. */

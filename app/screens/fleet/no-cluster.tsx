@@ -1,4 +1,4 @@
-/** The way from hosts to the first cluster. Shown if there are hosts but no cluster. */
+/** The steps from hosts to the first cluster. Shown if there are hosts but no cluster. */
 import { Check } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';

@@ -88,7 +88,7 @@ function Screen({ host, health, tab }: { host: HostView; health: HostHealthSumma
   );
 }
 
-/** A new host appears in the fleet a moment after it was added. */
+/** A new host appears in the fleet shortly after it was added. */
 const PATIENCE_MS = 1_500;
 
 function NoSuchHost({ hostId }: { hostId: string }) {

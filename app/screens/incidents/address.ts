@@ -1,4 +1,4 @@
-/** What the page's address selects: the period, a moment in it, and what is shown of it. */
+/** What the page's URL selects: the period, a time within it, and what is displayed. */
 import { useEffect, useMemo } from 'react';
 import { isSeriesKey } from '../../../electron/contract/metrics.ts';
 import { HOUR_MS, type Period } from '../../../electron/contract/period.ts';
@@ -50,7 +50,7 @@ export function useExplainedPeriod(): Period | null {
   const { choice, explained } = useIncidentSelection();
   const { screen } = useRoute();
   useEffect(() => {
-    // This screen stays for a moment after the address has changed to another one.
+    // This screen stays mounted briefly after the URL has changed to another screen.
     if (explained === null && choice.kind === 'fixed' && (screen === 'incidents' || screen === 'bundle'))
       location.replace(urlWithQuery({ explained: `${choice.fromUnixMs}-${choice.toUnixMs}` }));
   }, [choice, explained, screen]);

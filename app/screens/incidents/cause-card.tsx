@@ -128,7 +128,7 @@ function showCharts(): void {
   document.getElementById('period-charts')?.scrollIntoView();
 }
 
-/** Selects the evidence's moment. The period grows only if that moment lies outside of it. */
+/** Selects the time of the evidence. The period grows only if that time lies outside it. */
 function addressOf({ link, fromUnixMs, toUnixMs }: CauseEvidence, choice: PeriodChoice): string {
   const at = link.kind === 'chart' ? (fromUnixMs + toUnixMs) / 2 : fromUnixMs;
   const wide =

@@ -26,7 +26,7 @@ const columns = [
 /** The post-mortem of an open incident changes, and so does one whose missing record arrives. */
 const REFRESH_MS = 30_000;
 
-/** Periods whose ends differ by less than this are those of one incident. */
+/** Periods whose ends differ by less than this belong to the same incident. */
 const SAME_MS = 10_000;
 
 interface TableProps {

@@ -122,7 +122,7 @@ function useFixedPeriod(clusterId: string | null): ClusterPeriod | null {
   const { choice } = useIncidentSelection();
   const route = useRoute();
   useEffect(() => {
-    // This screen stays for a moment after the address has changed to another one.
+    // This screen stays mounted briefly after the URL has changed to another screen.
     if (route.screen !== 'incidents' || clusterId === null || (choice.kind === 'fixed' && route.clusterId)) return;
     if (currentQuery() === '') return;
     const { createdAtUnixMs = 0 } = fleetStore.get()?.clusters.find((one) => one.clusterId === clusterId) ?? {};

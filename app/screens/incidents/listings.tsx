@@ -1,4 +1,7 @@
-/** Events, journal and actions of the period. Once opened, they stay in sight below the charts and follow the selected moment. */
+/**
+ * Events, journal and actions of the period. Once opened, they stay in sight below the charts and follow the selected
+ * time.
+ */
 import { useMutation } from '@tanstack/react-query';
 import { ChevronDown } from 'lucide-react';
 import { type SubmitEvent, useEffect, useMemo, useRef, useState } from 'react';
@@ -24,7 +27,7 @@ import { PeriodJournalCard } from './period-journal.tsx';
 interface IncidentListingsProps {
   readonly happenings: PeriodActivity;
   readonly period: Period;
-  /** null: it is being read. */
+  /** null: the journal is loading. */
   readonly journal: PeriodJournal | null;
   /** null: notes cannot be changed. */
   readonly onNotesChanged: (() => void) | null;
@@ -111,7 +114,7 @@ export function IncidentListings({ happenings, period, journal, onNotesChanged }
   );
 }
 
-/** Events, actions and notes. The last one up to the selected moment is marked and kept in sight. */
+/** Events, actions and notes. The last one up to the selected time is marked and kept in sight. */
 function EventList(props: {
   happenings: PeriodActivity;
   period: Period;

@@ -13,7 +13,7 @@ import { Button } from '../../ui/button.tsx';
 import { Dialog } from '../../ui/dialog.tsx';
 import { MissingBundleData } from './bundle-buttons.tsx';
 
-/** The lines of all nodes and hosts, scrolled to the selected moment. `only`: the source that is shown at first. */
+/** The lines of all nodes and hosts, scrolled to the selected time. `only`: the source that is shown at first. */
 export function PeriodJournalCard(props: {
   journal: PeriodJournal | null;
   outline: ClusterOutline;

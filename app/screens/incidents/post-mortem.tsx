@@ -28,7 +28,7 @@ import { CauseCard } from './cause-card.tsx';
 /** More figures fit in one row only with their notes below them. */
 const MAX_WIDE_FIGURES = 5;
 
-/** `timeZone`: that of the times in the explanation's sentences. */
+/** `timeZone`: the zone of the times in the explanation's sentences. */
 export function PostMortemView(props: {
   explanation: IncidentExplanation | null;
   failure: Failure | null;
@@ -96,7 +96,7 @@ export function PostMortemView(props: {
 
 const dots = { cause: 'bg-fault', effect: 'bg-bad', event: 'bg-edge', recovery: 'bg-ok' };
 
-/** A click on a line selects its moment in the charts. */
+/** A click on a line selects its time in the charts. */
 function Timeline({ lines }: { lines: IncidentReport['timeline'] }) {
   if (lines[0] === undefined) return null;
   const days = new Set(lines.map(({ atUnixMs }) => `${formatDay(atUnixMs)} (${formatZone(atUnixMs)})`));

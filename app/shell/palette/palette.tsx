@@ -115,7 +115,7 @@ function Mark({ kind }: { kind: PaletteEntry['kind'] }) {
 /** Without an answer by then, the palette opens without actions. */
 const PATIENCE_MS = 500;
 
-/** Tells the actions that the engine offers for each cluster now, and tells them again with each late answer. */
+/** Calls `tell` with the actions that the engine offers for each cluster, and again after each late response. */
 async function offersNow(tell: (offersOf: AvailableActionsLookup) => void): Promise<void> {
   const offers = new Map<string, readonly AvailableAction[]>();
   const tellKnown = () => tell((clusterId) => offers.get(clusterId) ?? []);

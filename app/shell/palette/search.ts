@@ -7,7 +7,7 @@ export interface SearchItem {
   readonly about: string;
   /** Other search words, which match by their beginning. Not shown. */
   readonly alias?: string;
-  /** It is listed only for a query that matches this, so never by a part of a word or a typing error. */
+  /** The item is listed only if the query matches this pattern, never for a partial word or a typing error. */
   readonly onlyFor?: RegExp;
 }
 

@@ -208,7 +208,7 @@ function PreviewedChange(
     isDangerous?: boolean;
     /** null: the form is not complete. */
     change: AccessChange | null;
-    /** For a change that sets one. null: none is typed yet, or the two differ. */
+    /** The new password, if the change sets one. null: none is typed yet, or the two fields differ. */
     password?: string | null;
     children?: ReactNode;
   },

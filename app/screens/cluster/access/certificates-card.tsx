@@ -1,4 +1,4 @@
-/** When the cluster's certificates expire, and the ways to replace them and to keep the CA key. */
+/** When the cluster's certificates expire, and actions to replace them and to keep the CA key. */
 
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';

@@ -61,7 +61,7 @@ function Renew(props: ClusterDialogProps) {
   );
 }
 
-/** `isHeld`: a replacement that was asked to pause, and would go on to its end without that. */
+/** `isHeld`: the replacement was asked to pause, and would otherwise run to completion. */
 function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) {
   const [finish, setFinish] = useState(false);
   return (

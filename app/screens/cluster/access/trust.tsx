@@ -16,7 +16,7 @@ import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 import { formatDate } from '../../../words/format.ts';
 
-/** Commands and other dialogs change it too. It is read from this computer's files. */
+/** Polled because commands and other dialogs also change the trust. It is read from this computer's files. */
 const AGAIN_MS = 3000;
 
 export function TrustPanel({ cluster }: { cluster: ClusterView }) {

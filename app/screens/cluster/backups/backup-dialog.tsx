@@ -10,7 +10,7 @@ import { SelectField, TextField } from '../../../ui/field.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 import { formatDateTime } from '../../../words/format.ts';
 
-/** `generations`: it saves one of these, which are set aside, in place of the present data. */
+/** `generations`: the dialog saves one of these set-aside generations instead of the current data. */
 export function BackupDialog(props: { cluster: ClusterView; generations?: number[]; onClose: () => void }) {
   const { cluster, generations, onClose } = props;
   const folder = useFolderBrowser();

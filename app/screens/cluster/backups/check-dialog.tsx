@@ -125,7 +125,7 @@ function FileCheck({ file, cluster }: { file?: string; cluster?: ClusterView }) 
   );
 }
 
-/** Unmounting it stops the rehearsal. */
+/** Unmounting this component stops the rehearsal. */
 function DestinationCheck({ clusterId, identity, attempt }: { clusterId: string; identity: string; attempt: number }) {
   const [progress, setProgress] = useState('starting');
   const { data, error, isFetching } = useQuery({

@@ -1,4 +1,4 @@
-/** What the store alone can restore, and what a loss of all hosts would cost. */
+/** What the backup destination alone can restore, and what a loss of all hosts would cost. */
 import { useQuery } from '@tanstack/react-query';
 import { firstSecondOf, type RestorableRanges } from '../../../../cluster-node/shared/contract/services/periods.ts';
 import { MOUNT_SHARE_ADVICE } from '../../../../cluster-node/shared/contract/services/verification.ts';

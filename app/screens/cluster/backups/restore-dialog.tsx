@@ -25,7 +25,7 @@ import { RefusalsAndWarnings } from '../../../ui/objections.tsx';
 import { formatCount, formatDateTime } from '../../../words/format.ts';
 import { useAllBackups } from './use-backups.ts';
 
-/** `file`: the backup that is selected at first. Without it, the source of an unfinished restore is. */
+/** `file`: the initially selected backup. Defaults to the source of an unfinished restore. */
 export function RestoreFileDialog(props: ClusterDialogProps & { file?: string; first?: RestoreKind }) {
   const { cluster, onClose, file, first = 'backup' } = props;
   const command = cluster.remedies?.find((remedy) => remedy.command)?.command;

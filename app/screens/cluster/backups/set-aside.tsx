@@ -74,7 +74,7 @@ export function SetAsideDataList({ cluster }: { cluster: ClusterView }) {
 
 function DeleteDialog(props: { cluster: ClusterView; generations: number[]; onClose: () => void }) {
   const { clusterId, name } = props.cluster;
-  // Those that were listed when the dialog opened.
+  // The generations that were listed when the dialog opened.
   const [generations] = useState(props.generations);
   return (
     <ChangeDialog

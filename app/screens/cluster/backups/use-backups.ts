@@ -7,12 +7,12 @@ import { calls, refetchOnChange } from '../../../state/calls.ts';
 
 /** Files may be moved or deleted at any time. */
 const RECHECK_MS = 60_000;
-/** A backup's further copies appear a little after it, and so does each piece of log. */
+/** A backup's further copies appear a little after it, and so does each archived segment. */
 const SCHEDULED_AGAIN_MS = 30_000;
-/** Each day of log has thousands of pieces to list. */
+/** Each day of log has thousands of archived segments to list. */
 const MORE_FOR_EACH_DAY_MS = 20_000;
 
-/** The backups that the nodes have taken, and the periods that their store can restore. */
+/** The backups that the nodes have taken, and the periods that their destination can restore. */
 export function useScheduledBackups({ clusterId, backups }: ClusterView) {
   const options = calls.backups.scheduled.queryOptions({
     input: { clusterId },

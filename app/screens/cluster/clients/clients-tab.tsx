@@ -93,7 +93,7 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
   );
 }
 
-/** The last minute is asked for again a while after each answer, and stays on the screen meanwhile. */
+/** Polls the last minute's traffic, and keeps the previous result on the screen meanwhile. */
 function useTraffic(question: TrafficQuery) {
   const live = question.period === undefined && { refetchInterval: AGAIN_MS, placeholderData: keepPreviousData };
   const { data = null, error } = useQuery({ ...calls.clients.traffic.queryOptions({ input: question }), ...live });
@@ -134,7 +134,7 @@ function withRates(table: ClientTable, { clients, fromUnixMs, toUnixMs }: Traffi
   };
 }
 
-/** A node goes through all its keys for this, so it is not repeated by itself. */
+/** This makes a node scan all its keys, so it is not refreshed automatically. */
 function Sizes({ clusterId }: { clusterId: string }) {
   const {
     data,

@@ -21,7 +21,7 @@ import { VersionDiff } from './versions/difference.tsx';
 import { RestoreKeyDialog, type KeyRestoreTarget } from './versions/restore-dialog.tsx';
 import { VersionList } from './versions/version-list.tsx';
 
-/** Bytes of a value, and versions, that are read at first. */
+/** How many bytes of a value, and how many versions, are read initially. */
 const AT_FIRST_BYTES = 64 * 1024;
 const AT_FIRST_VERSIONS = 50;
 const MAX_VERSIONS = 1000;

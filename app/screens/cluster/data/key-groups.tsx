@@ -4,11 +4,11 @@ import { KeyRowName } from './panes.tsx';
 const SHOWN_KEYS = 6;
 
 interface KeyGroup {
-  /** Follows the count. */
+  /** The text after the number of keys. */
   readonly title: string;
   readonly effect: string;
   readonly count: number;
-  /** The first of them. */
+  /** The first few keys of the group. */
   readonly keys: readonly string[];
 }
 

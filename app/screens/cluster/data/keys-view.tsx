@@ -34,7 +34,7 @@ export interface ShownKeys {
 
 type Open = { kind: 'write'; target: WriteTarget } | { kind: 'delete'; target: DeleteTarget } | null;
 
-/** `onShown` is told which keys are listed, and null when the view closes. */
+/** `onShown` is called with the listed keys, and with null when the view closes. */
 export function KeysView({ onShown, ...source }: DataSource & { onShown: (shown: ShownKeys | null) => void }) {
   const { clusterId, name: clusterName } = source.cluster;
   const [{ prefix, selected }, setSelection] = useKeySelection(clusterId);

@@ -64,7 +64,7 @@ function NoMajority(props: { cluster: ClusterView; onAgain: () => void; onNode: 
   const { nodes } = cluster;
   const hasLeader = cluster.leader !== null;
   const askAgain = useEffectEvent(onAgain);
-  // Only a leader that comes back counts. Asking again removes this notice, which would then ask again.
+  // Retry only when a leader returns. A retry unmounts this notice, so retrying on mount would loop.
   const hadLeader = useRef(hasLeader);
   useEffect(() => {
     if (hasLeader && !hadLeader.current) askAgain();

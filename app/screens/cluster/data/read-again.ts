@@ -1,7 +1,7 @@
 import type { InfiniteData } from '@tanstack/react-query';
 import { calls, queryClient } from '../../../state/calls.ts';
 
-/** Reads all keys and leases on the screen again. Of a long list only the first page is read, and stays meanwhile. */
+/** Refetches all keys and leases on the screen. A long list keeps and refetches only its first page. */
 export function refetchKeyData(): void {
   queryClient.setQueriesData<InfiniteData<unknown>>(
     { queryKey: calls.kv.key({ type: 'infinite' }) },

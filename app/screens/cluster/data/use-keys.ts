@@ -13,7 +13,7 @@ export const isSearchActive = ({ text, deleted }: KeySearchInput): boolean => te
 export interface KeyListState {
   /** A deleted key has the version 0. */
   readonly entries: readonly KeyEntry[];
-  /** null: not loaded yet. `keys`: all with the prefix; in a search, those that were looked at. */
+  /** null: not loaded yet. `keys`: all with the prefix; in a search, those that were scanned. */
   readonly read: { readonly revision: number; readonly atUnixMs: number; readonly keys: number } | null;
   readonly isSearch: boolean;
   readonly hasMore: boolean;
@@ -36,7 +36,7 @@ type Wanted = Omit<KeyListRequest, 'from' | 'limit'>;
 
 /** Enough for several screens. */
 const FIRST_PAGE = 500;
-/** Reading one must fit into a frame. */
+/** Processing one page must fit into an animation frame. */
 const PAGE = 1000;
 
 export function useKeys(wanted: Wanted, search: KeySearchInput): KeyListState {
@@ -52,7 +52,7 @@ export function useKeys(wanted: Wanted, search: KeySearchInput): KeyListState {
   const entries = useMemo(() => ([] as KeyEntry[]).concat(...(data?.pages ?? []).map((page) => page.entries)), [data]);
   const [first, ...later] = data?.pages ?? [];
   const keys = later.reduce((sum, page) => sum + (searching === null ? 0 : page.keys), first?.keys ?? 0);
-  // It changes after each page, so that a list whose end is still in sight asks for the next one.
+  // This value changes after each page, so that a list whose end is still in sight asks for the next one.
   const loaded = hasNextPage && !isFetching && error === null ? data : undefined;
   const more = useCallback(() => {
     if (loaded !== undefined) void fetchNextPage({ cancelRefetch: false });

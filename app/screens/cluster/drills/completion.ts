@@ -1,4 +1,7 @@
-/** What may be written at the cursor, by the engine's grammar. It reads indentation, because a text in the making rarely parses. */
+/**
+ * What may be written at the cursor, by the engine's grammar. It reads indentation, because unfinished text rarely
+ * parses.
+ */
 import type { DrillEntry, DrillGrammar } from '../../../../electron/contract/drills.ts';
 
 export interface CompletionVocabulary {
@@ -76,7 +79,7 @@ function placeOf(
 
 type Line = ReturnType<typeof readLine>;
 
-/** `column`: where its key begins. `value` null: it has no colon yet. */
+/** `column`: where the line's key begins. `value` null: it has no colon yet. */
 function readLine(text: string) {
   const [, indent = '', dash = '', key = '', value = null, comment] =
     /^( *)(- +)?([^:#]*)(?::([^#]*))?(#)?/.exec(text) ?? [];

@@ -20,7 +20,7 @@ export interface SeedFields {
   readonly runs: string;
 }
 
-/** null: it is not a whole number within the limits. */
+/** null: a field is not a whole number within the limits. */
 export function parseSeedFields(
   { seed, runs }: SeedFields,
   randomSeed: number,

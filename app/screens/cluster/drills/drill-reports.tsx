@@ -15,7 +15,7 @@ import { verdictTones } from './parts.tsx';
 
 const MAX_RUNS = 20;
 
-/** A change of `occasion` lists them again. */
+/** The reports are fetched again whenever `occasion` changes. */
 export function DrillReports({
   clusterId,
   occasion,

@@ -23,10 +23,10 @@ const SOURCE = 'The drill';
 const RANDOM_SEEDS = 1_000_000;
 
 export interface OpenedDrill {
-  /** Its name in the library, or the key of a draft. */
+  /** The drill's name in the library, or the key of a draft. */
   readonly key: string;
   readonly text: string;
-  /** undefined: it is only a draft. */
+  /** undefined: the drill is only a draft. */
   readonly original: LibraryDrill | undefined;
 }
 
@@ -60,7 +60,7 @@ export function DrillWorkspace(props: { cluster: ClusterView; opened: OpenedDril
       },
     }),
   );
-  // The text becomes a draft, so a slip of the hand loses nothing.
+  // The text becomes a draft, so an accidental deletion loses nothing.
   const remove = useMutation(
     calls.drills.delete.mutationOptions({
       onSuccess: (deleted) => {
@@ -81,7 +81,8 @@ export function DrillWorkspace(props: { cluster: ClusterView; opened: OpenedDril
     edit(original.text);
     setReplacements(replacements + 1);
   };
-  // Another window or the command line has changed it. `opened.text` lags behind the typing, so it counts only while it is current.
+  // Another window or the command line has changed the drill. `opened.text` lags behind the typing, so it counts only
+  // while it is current.
   const followOthers = useEffectEvent((given: string) => {
     const next = getDrillDraft(key)?.text ?? original?.text;
     if (next !== given || next === inEditor.current) return;

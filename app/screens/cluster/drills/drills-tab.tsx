@@ -40,7 +40,7 @@ export function DrillsTab({ cluster }: { cluster: ClusterView }) {
   const [seenId, setSeenId] = useState<string | null>(null);
   const [reportId, setReportId] = useState<string | null>(null);
   const runs = useOperations().filter((one) => one.kind === 'drillRun' && one.clusterId === clusterId);
-  // The command line or another window may have started it.
+  // The command line or another window may have started the drill.
   const runningId = runs.find(isRunning)?.operationId ?? null;
   if (runningId !== null && runningId !== seenId) setSeenId(runningId);
   const followedId = series && series.state !== 'ended' ? series.operationId : (seenId ?? series?.operationId ?? null);

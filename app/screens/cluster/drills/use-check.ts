@@ -23,7 +23,7 @@ export function useDrillValidation(given: DrillInput, { health }: ClusterView): 
   const { data } = useQuery(
     debouncedQuery(TYPING_MS, {
       queryKey: [...calls.drills.check.queryKey({ input: given }), health.headline, health.detail, running],
-      // A mistake in the text is an answer too, and stays on the screen like one.
+      // An error in the drill's text is treated as a result, so that it stays on the screen.
       queryFn: ({ signal }: { signal: AbortSignal }) =>
         calls.drills.check.call(given, { signal }).then(
           (preview) => ({ text: given.text, preview, failure: null }),

@@ -7,7 +7,7 @@ export interface LogPosition {
   readonly name: string;
   /** null: none or unknown. */
   readonly slot: number | null;
-  /** The node's name, if the position is that of one node. */
+  /** The node's name, if the position belongs to one node. */
   readonly of: string | null;
   /** "6,981", or "at most 6,981" if a node that does not answer could have a lower one. */
   readonly text: string;

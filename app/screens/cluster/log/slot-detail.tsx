@@ -23,7 +23,7 @@ import { formatClock, formatCount, formatDateTime } from '../../../words/format.
 import { slotMarkOf, slotMarkLabels } from './mark.ts';
 import { SlotVerdictMark, slotVerdictLabels, SlotMark } from './slot-mark.tsx';
 
-/** An open slot may be chosen at any moment, so it is read more often. */
+/** An open slot may be chosen at any time, so it is read more often. */
 const REFRESH_MS = { open: 2000, chosen: 15_000 };
 
 /** Memoised, so that it does not render while the log is scrolled. */

@@ -1,4 +1,4 @@
-/** What neither the header nor the charts show. */
+/** The key figures that neither the header nor the charts show. */
 import { describeTimeLeft } from '../../../../cluster-node/shared/contract/common/growth.ts';
 import { formatBytes, formatPercent } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';

@@ -1,4 +1,4 @@
-/** One row for each node and its host. A figure is marked only if the engine has found it to be a trouble. */
+/** One row for each node and its host. A figure is marked only if the engine has diagnosed a problem with it. */
 import { type ClusterView, formatBallot, type NodeView } from '../../../../electron/contract/model.ts';
 import { useHosts } from '../../../live/fleet.ts';
 import { diskRatio } from '../../../live/host-figures.ts';

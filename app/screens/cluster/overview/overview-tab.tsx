@@ -1,4 +1,4 @@
-/** A cluster at a glance: is it all right, and was it? */
+/** A cluster's current and recent health at a glance. */
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { ConnectCard } from '../access/connect-card.tsx';
 import { LazyCharts } from '../lazy-charts.tsx';

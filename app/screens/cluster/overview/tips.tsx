@@ -8,7 +8,7 @@ import { FindingIcon } from '../../../ui/condition.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
 import { Prose } from '../../../ui/prose.tsx';
 
-/** What will hurt later. */
+/** Warnings about risks that have no effect yet. */
 export function ClusterTips({ cluster }: { cluster: ClusterView }) {
   const { clusterId, cautions = [], keys } = cluster;
   return (

@@ -8,7 +8,7 @@ import { CheckField } from '../../../ui/check-field.tsx';
 
 export function TrialSteps({ cluster: { clusterId } }: { cluster: ClusterView }) {
   const started = useStore(trialStore);
-  // A store tells its readers in the next frame. Until then, React would undo the click on the checkbox.
+  // A store notifies subscribers in the next frame. Until then, React would undo the click on the checkbox.
   const [, renderNow] = useReducer((renders: number) => renders + 1, 0);
   if (started?.clusterId !== clusterId) return null;
   return (

@@ -1,4 +1,4 @@
-/** Where the nodes send alerts, what fires now, and the ways to change that. */
+/** Where the nodes send alerts, which alerts are firing, and the actions that change this. */
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';

@@ -1,6 +1,6 @@
 /**
- * The head of a cluster's screen: how it is, why, and what to do. It stays in sight. While all is well, it is one
- * line above the tabs.
+ * The sticky header of a cluster's screen: its health, the cause, and what to do. While the cluster is healthy, it is
+ * one line above the tabs.
  */
 import { Zap } from 'lucide-react';
 import type { ReactNode } from 'react';
@@ -39,7 +39,7 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
   const outage = useOutage(cluster);
   const move = useEngineConnected() ? recommendedActionFor(cluster) : NO_MOVE;
   const { level } = health;
-  // An election takes a moment, and is no emergency.
+  // An election is brief, and is not an emergency.
   const wash =
     outage === null
       ? move.cause === null && cluster.change?.state !== 'blocking'
@@ -50,7 +50,7 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
         : 'warn';
   const isImpaired = level === 'warn' && cluster.clients?.state === 'impaired';
   const { cause, nextStep, actions, runbook } = move;
-  // The only point of a healthy cluster counts its nodes.
+  // For a healthy cluster, the only entry of `points` is the node count.
   const problem = cause ?? (cluster.health.level === 'ok' && health.points?.length === 1 ? '' : health.detail);
   // A cause replaces the health's detail, which lists the limits.
   const limitNote = cause === null ? '' : limitNoteOf(cluster);
@@ -117,7 +117,7 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
   );
 }
 
-/** Other things stick, and the focus scrolls, below the header. */
+/** Publishes the header's height, so that sticky and focused elements stay below it. */
 function publishHeight(header: HTMLElement): () => void {
   const style = header.closest('main')?.style;
   const observer = new ResizeObserver(() => style?.setProperty('--status-height', `${header.offsetHeight}px`));

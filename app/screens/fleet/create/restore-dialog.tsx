@@ -1,6 +1,4 @@
-/**
- * Creates a new cluster with the content of a backup or a moment: select and verify it, then continue as for any new cluster.
- */
+/** Creates a cluster from a backup or a restore point: select and verify it, then continue as for any new cluster. */
 import { useState } from 'react';
 import { DEFAULT_REVISION_BUMP } from '../../../../electron/contract/backup.ts';
 import { BackupSourcePicker, BackupSourceProgress, useBackupSource } from '../../../dialogs/backup/backup-source.tsx';

@@ -32,7 +32,7 @@ export function InventoryHostPicker(choosing: HostSelectionProps) {
     problem: problemOf(name),
     onChange: (event: { target: { value: string } }) => {
       setTyped({ ...typed, [name]: event.target.value });
-      // What was read is not what the fields say any more.
+      // The inventory that was read no longer matches the fields.
       reading.reset();
       choosing.onChange([]);
     },

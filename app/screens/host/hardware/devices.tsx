@@ -1,4 +1,4 @@
-/** What the nodes' data lies on, drawn as a tree from the file system down to the drives, and the network cards. */
+/** The nodes' storage, drawn as a tree from the file system down to the drives, and the network cards. */
 import {
   type StorageLayer,
   layerDetails,

@@ -1,4 +1,4 @@
-/** The programs that use most of a host. It is measured only while this card is shown. */
+/** The programs that use most of a host's resources. They are measured only while this card is shown. */
 import { useQuery } from '@tanstack/react-query';
 import { describeProcessUsage } from '../../../../electron/contract/host-health.ts';
 import { calls } from '../../../state/calls.ts';

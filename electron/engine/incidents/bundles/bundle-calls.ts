@@ -14,7 +14,7 @@ import { FailureError } from '../../state/failures/failure.ts';
 import { type BundleParts, gatherBundle } from './gather.ts';
 
 const CHUNK_LENGTH = 64 * 1024;
-/** A sample is this deep: attachments, an attachment, its content, its samples. */
+/** The nesting depth of a sample: attachments, an attachment, its content, its samples. */
 const STREAMED_LEVELS = 5;
 
 const os = implement(bundleCalls);

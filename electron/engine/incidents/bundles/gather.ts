@@ -52,7 +52,7 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
   const { clusterId, ...asked } = request;
   const { fromUnixMs, toUnixMs } = asked;
   const period = { clusterId, fromUnixMs, toUnixMs };
-  // One after the other, which bounds the memory.
+  // Run these steps sequentially, to limit memory use.
   await parts.watch.catchUp(clusterId);
   await parts.gaps.fill(clusterId, period);
   const found = await gatherFacts(parts, period);

@@ -1,4 +1,4 @@
-/** When a node did not run, and when it stands still. */
+/** Finds the periods in which a node was not running, or was frozen. */
 import type { NodeRunEnd } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
@@ -10,7 +10,7 @@ export type NodeAbsence = Pick<NodeRunEnd, 'way' | 'text' | 'exitReason' | 'syst
 
 /** A sample reaches the disk within a second after its end. */
 export const RECORD_LAG_MS = 2000;
-/** A longer run may have served at a time that was not read. */
+/** The longest run that can count as a failed start. A longer run may have served outside the period that was read. */
 const MAX_TRY_MS = 20_000;
 
 /** Oldest first. */

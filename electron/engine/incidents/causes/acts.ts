@@ -11,7 +11,7 @@ type Act = IncidentFacts['acts'][number];
 const KIND_OF_STEP = { failover: 'failover', restart: 'nodeRestart' };
 const KIND_OF_SIGNAL = { SIGTERM: 'nodeStop', SIGKILL: 'nodeKill' };
 
-/** `moves`: those of the act's operation. `faults`: all of its cluster. */
+/** `moves`: the steps of the action's operation. `faults`: all faults of its cluster. */
 export function subActionsOf(act: Act, moves: SharedOperation['moves'], faults: readonly FaultView[]): Act[] {
   if (act.kind !== 'drillRun' && act.kind !== 'faultInject') return [];
   const ofSteps = moves.map(({ verb, startedAtUnixMs, endedAtUnixMs }) => ({

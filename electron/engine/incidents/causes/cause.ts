@@ -28,9 +28,9 @@ export type LinkSilence = Link & Period;
 interface Strength {
   /** The node had no process. */
   readonly isDown?: true;
-  /** For each sync, or each message. */
+  /** The delay of each sync, or of each message. */
   readonly delayMs?: number;
-  /** The longest time for which the disk or the process stood still. */
+  /** The longest time for which the disk or the process stalled. */
   readonly stalledMs?: number;
   readonly lossRatio?: number;
   /** The share of the time in which the node could run. */
@@ -45,17 +45,17 @@ export interface DetectedCause extends Period, Omit<CauseSign<NodeFacts>, 'name'
   readonly text: string;
   /** Names the one node. `plural` replaces `text` if the same happened to several: "were frozen". */
   readonly subject?: { readonly name: string; readonly plural: string };
-  /** Says when, if the period would not read well. */
+  /** Replaces the formatted period, if that would not read well. */
   readonly time?: string;
   /** Follows the time, in brackets. */
   readonly remark?: string | undefined;
   readonly evidence: readonly CauseEvidence[];
   readonly strength?: Strength;
-  /** It is an injected fault. */
+  /** Set if the cause is an injected fault. */
   readonly fault?: Pick<FaultPeriod, 'kind' | 'nodeIds'>;
-  /** It stands for a burst of load as well, so it can explain an effect despite `explainsNothing`. */
+  /** The finding also covers a burst of load, so it can explain an effect despite `explainsNothing`. */
   readonly includesLoad?: true;
-  /** More exact than the cause's `brief`, the longest first. */
+  /** More specific alternatives to the cause's `brief`, longest first. */
   readonly briefs?: readonly string[];
   /** The nodes that the advice is about, if they differ from those that are blamed. */
   readonly adviceFor?: readonly NodeFacts[];
@@ -63,22 +63,22 @@ export interface DetectedCause extends Period, Omit<CauseSign<NodeFacts>, 'name'
   readonly hasJointAdvice?: boolean;
   /** Replaces the catalog's advice with one that only a console can give, as in the status. */
   readonly advice?: Advice | undefined;
-  /** What it did to clients, if that does not show in the progress of the log: "Puts were refused". */
+  /** What the cause did to clients, if that does not show in the progress of the log: "Puts were refused". */
   readonly harm?: { readonly text: string; readonly weight: number };
 }
 
 export interface CauseRule {
   /** Worth reporting, but does not explain why writes were affected. It may still explain its own `harm`. */
   readonly explainsNothing?: true;
-  /** It can keep requests from reaching a node, and no node records those. */
+  /** The cause can keep requests from reaching a node, and no node records those. */
   readonly losesRequests?: true;
-  /** It also happens regularly in a healthy cluster, so it may fall within an effect by chance. */
+  /** The cause also happens regularly in a healthy cluster, so it may fall within an effect by chance. */
   readonly isRoutine?: true;
   /** A short occurrence disappears in the averages of coarse samples, so these cannot rule it out. */
   readonly needsFineSamples?: true;
   /** Every occurrence in the records, also outside of the period. */
   find(facts: IndexedFacts, name: CauseName): DetectedCause[];
-  /** Another cause may have told of it more exactly. It is then neither found nor ruled out. */
+  /** Whether a more specific cause already reports this one. It is then neither found nor ruled out. */
   isFoundAsAnother?(facts: IndexedFacts): boolean;
   /** A clause with a sign of the cause that was too weak for `find`. The cause is then not ruled out. */
   sign?(facts: IndexedFacts, name: CauseName): string | null;

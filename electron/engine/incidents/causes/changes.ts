@@ -34,7 +34,7 @@ const MAX_CHANGES = 4;
 export interface SignalShift extends Period {
   readonly signal: MetricSignal;
   readonly node: NodeFacts;
-  /** The other nodes on which it moved about as much. */
+  /** The other nodes on which the signal moved about as much. */
   readonly alike?: readonly NodeFacts[];
   readonly baseline: Period;
   readonly before: number;
@@ -84,7 +84,7 @@ function shiftOf(node: NodeFacts, signal: MetricSignal, period: Period): SignalS
   return { ...toPeriod(best), signal, node, score, baseline: toPeriod(compared), before: level(0.5) };
 }
 
-/** The most telling first. If the effect began before the period, so does the comparison. */
+/** The most significant shifts come first. If the effect began before the period, so does the comparison. */
 export function findSignalShifts(facts: IndexedFacts, effect: Period | null): SignalShift[] {
   const { fromUnixMs, toUnixMs } = facts.asked;
   const period = {

@@ -1,4 +1,4 @@
-/** Tells what an injected fault has done from further causes. */
+/** Distinguishes the consequences of an injected fault from independent causes. */
 import type { CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { FaultPeriod } from '../../../contract/history.ts';
 import { periodContains } from '../../../shared/periods.ts';
@@ -50,7 +50,7 @@ const signs: Readonly<Record<NonNullable<FaultPeriod['kind']>, readonly CauseNam
   command: null,
 };
 
-/** Whether `one` is what `source` does, at its nodes and in its time. */
+/** Whether `one` is an expected effect of the fault `source`, on the same nodes and at the same time. */
 export function isConsequence(one: NamedCause, source: NamedCause): boolean {
   const { fault, fromUnixMs, toUnixMs } = source;
   if (fault === undefined || one.fault !== undefined) return false;

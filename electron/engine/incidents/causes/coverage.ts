@@ -18,7 +18,7 @@ const ROUTINE_RATIO = 0.5;
 export const beginsWithEffect = (cause: Period, effect: Period) =>
   Math.abs(effect.fromUnixMs - cause.fromUnixMs) < LATE_MS;
 
-/** The cluster needs a moment to recover after each cause. */
+/** The cluster needs some time to recover after each cause. */
 function uncovered(effect: Period, causes: readonly Period[], recoveryMs = SAMPLE_SKEW_MS): Period[] {
   return uncoveredPeriods(
     effect,
@@ -34,7 +34,7 @@ const shareOf = (effect: Period, causes: readonly Period[], recoveryMs = SAMPLE_
  * short pauses can account for a long slowdown.
  */
 export function effectCoverageOf(facts: Period, effect: Period | null, candidates: readonly NamedCause[]) {
-  // Causes that lie wholly outside the period are not looked for.
+  // Causes that lie wholly outside the period are not searched for.
   const [known = facts] = episodesOf([facts, ...candidates], Infinity);
   const seen = effect && {
     fromUnixMs: Math.max(effect.fromUnixMs, known.fromUnixMs),

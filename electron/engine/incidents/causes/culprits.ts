@@ -12,7 +12,7 @@ import { total } from '../../../shared/statistics.ts';
 import { eventsOf, type NodeFacts } from './facts.ts';
 
 const ROWS = 20;
-/** A node looks for the program after a shortage has begun, and that takes a moment. */
+/** A node identifies the program only after a shortage has begun, which takes up to this long. */
 const POLL_MS = 3000;
 
 export function trafficInPeriod(nodes: readonly NodeFacts[], period: Period): ClientTraffic {
@@ -65,5 +65,5 @@ export function describeBusyNeighbour(
   return most && describeNeighbour(most);
 }
 
-/** One remark of those that apply. */
+/** Joins the remarks that are present into one. */
 export const joinRemarks = (...all: readonly (string | undefined)[]) => all.filter(Boolean).join('; ') || undefined;

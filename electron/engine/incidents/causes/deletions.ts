@@ -31,7 +31,7 @@ export function describeDeletion(deletion: MassDeletion): string {
   const { prefix, stamp, fromRevision, toRevision } = deletion;
   const revisions =
     fromRevision === toRevision ? `revision ${toRevision}` : `revisions ${fromRevision} to ${toRevision}`;
-  // All expiries count as one author, and the stamp is that of the first.
+  // All lease expiries count as one author, and the stamp belongs to the first expiry.
   const isSeries = stamp?.author.kind === 'expiry' && fromRevision !== toRevision;
   const by =
     stamp === null ? '; the author is not recorded' : ` by ${isSeries ? 'lease expiry' : authorName(stamp.author)}`;

@@ -36,15 +36,15 @@ const PATIENCE_MS = 3000;
 const RECENT_WRITES_MS = 15_000;
 /** A shorter effect does not hide one that lasts three times as long. */
 const HICCUP_MS = 5000;
-/** What lasts longer counts no more, so that a standing nuisance does not hide a short outage. */
+/** Duration beyond this adds no weight, so that a lasting minor problem does not hide a short outage. */
 const WEIGHED_MS = 60_000;
 
 /** `text` is a clause without the time. */
 export interface ClientEffect extends CauseEvidence {
   readonly weight: number;
-  /** It is the `harm` of a cause. Otherwise writes stopped, failed or were slow. */
+  /** The effect is the `harm` of a cause. Otherwise writes stopped, failed or were slow. */
   readonly isHarm: boolean;
-  /** Follows the time, if it happened more than once. */
+  /** Text that follows the time, if the effect happened more than once. */
   readonly again?: string;
   /** From the start of the first effect that adjoins this one to the end of the last, if that is much longer. */
   readonly impact?: Period;
@@ -61,7 +61,7 @@ export const mayHaveLastedLonger = (effect: ClientEffect, reasons: readonly Name
     ({ cause, toUnixMs }) => cause.losesRequests && toUnixMs > (effect.impact ?? effect).toUnixMs + PATIENCE_MS,
   );
 
-/** What clients noticed in the period, or in its focus, and `counts` accepts. The worst comes first. */
+/** The effects on clients in the period or its focus, filtered by `counts`. The worst comes first. */
 export function clientEffectsOf(
   facts: IndexedFacts,
   found: readonly DetectedCause[],
@@ -126,7 +126,7 @@ function stops(facts: IndexedFacts): ClientEffect[] {
   const away = facts.nodes.flatMap((node) =>
     episodesOf(node.absences, 100)
       .filter((absence) => isNoticeable(absence) && hadWriters(node, absence))
-      // Its clients are refused at once and can turn to another node, so slow commits weigh more.
+      // A down node's clients are refused at once and can switch to another node, so slow commits weigh more.
       .map((absence) => ({ ...toPeriod(absence), node, weight: effectWeights.oneClient })),
   );
   const interruptions = new Map(
@@ -184,7 +184,7 @@ function hadIdleMajority({ nodes }: IndexedFacts, stall: Period): boolean {
 const freezesOf = (node: NodeFacts) =>
   node.samples.map(longestPauseIn).filter((pause) => periodMs(pause) >= MIN_STOP_MS && hadWriters(node, pause));
 
-/** Then every quorum has a node whose record is known, or whose disk is known to hang. */
+/** Whether every quorum has a node whose record is known, or whose disk is known to hang. */
 export const hasMajorityRecords = ({ nodes }: IndexedFacts) =>
   isMajority(nodes.filter((node) => node.problem === null || diskHangOf(node) !== null).length, nodes.length);
 
@@ -225,7 +225,7 @@ function failures(facts: IndexedFacts): ClientEffect[] {
   const link = chart(facts, 'failedCallsPerSecond');
   const named = (text: string, weight: number, periods: readonly Period[]) =>
     periods.map((period) => ({ ...toPeriod(period), text, weight, isHarm: false, link }));
-  // A stop of the same length says more, and so does the harm of a cause.
+  // A write outage of the same length takes precedence, and so does a cause's `harm`.
   return [
     ...named('Some writes failed', effectWeights.oneNode / 2, episodesOf(facts.samples.filter(hasFailedWrites))),
     ...named(
@@ -329,7 +329,7 @@ function betweenDecisions(facts: IndexedFacts, period: Period): Period[] {
     );
 }
 
-/** Those who led in the period, in turn. */
+/** The leaders during the period, in chronological order. */
 export function leadersIn(facts: IndexedFacts, period: Period): NodeFacts[] {
   return samplesIn(facts, widenPeriod(period, MIN_STOP_MS))
     .sort((a, b) => (a.leaderBallot ?? 0) - (b.leaderBallot ?? 0))
@@ -353,7 +353,7 @@ export function describeLeadership(facts: IndexedFacts, { leaders, reasons, isNa
   if (second !== undefined) return `${second.name} took over leadership${isNamed ? '' : ` from ${first.name}`}`;
   if (isNamed) return null;
   const own = reasons.filter(({ nodes }) => nodes.length === 1);
-  // Nodes that are restarted one after another take no majority away.
+  // Nodes that are restarted one after another do not cost the majority.
   const [troubled = new Set<NodeFacts>()] = own
     .map((one) => new Set(own.flatMap((other) => (other === one || overlapMs(one, other) > 0 ? other.nodes : []))))
     .sort((a, b) => b.size - a.size);

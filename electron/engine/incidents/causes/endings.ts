@@ -69,7 +69,7 @@ const pluralOf = (text: string) => (text.split(' ')[0] === 'was' ? `were${text.s
 export const alarmsFor = ({ alarms: spans }: NodeFacts, cause: CauseName) =>
   spans.filter((span) => causeOfAlarm(span) === cause);
 
-/** Alarms of one cause that follow each other are one finding, in the words of the first. */
+/** Consecutive alarms with the same cause become one finding, with the first alarm's text. */
 export function findAlarmCauses(facts: IndexedFacts, cause: CauseName): DetectedCause[] {
   return facts.nodes.flatMap((node) =>
     episodesOf(alarmsFor(node, cause)).map((episode) => {
@@ -109,6 +109,6 @@ export function ifExitsAreKnown(facts: IndexedFacts, text: string): string | nul
     : text;
 }
 
-/** Whether a run of the period ended with an error, whichever cause tells of it. */
+/** Whether a run of the period ended with an error, whichever cause reports it. */
 export const hasFailedRun = (facts: IndexedFacts) =>
   facts.nodes.some((node) => itemsDuring(node.absences, facts).some(({ way }) => way === 'failed'));

@@ -30,7 +30,7 @@ import {
 } from './facts.ts';
 import { mainLoadSource } from './load-source.ts';
 
-/** Less also happens in a healthy cluster, such as when a client restarts. */
+/** Anything below these thresholds also happens in a healthy cluster, such as when a client restarts. */
 const LASTING = { count: 5, ms: 8000, samples: 3 };
 const BASELINE_MS = 15_000;
 const RISE_RATIO = 4;
@@ -116,7 +116,7 @@ function phasesOf(facts: IndexedFacts, episode: Period, figure: ValueGetter<Time
   );
 }
 
-/** Without `kinds`, all of them. */
+/** Returns the client events in the period. Without `kinds`, those of every kind. */
 export function clientEventsIn({ nodes }: IndexedFacts, period: Period, ...kinds: ClientEventKind[]) {
   return nodes
     .flatMap(({ traffic }) => itemsDuring(traffic, period))

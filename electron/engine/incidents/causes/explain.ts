@@ -38,7 +38,7 @@ const MAX_OTHER_EFFECTS = 2;
 const STILL_FULL_MS = 12_000;
 
 interface ClosedIncident extends Period {
-  /** If it is a series of crashes, what happened between them is not its effect. */
+  /** If the incident is a series of crashes, what happened between them is not its effect. */
   readonly crashes?: readonly Period[] | undefined;
 }
 
@@ -75,7 +75,7 @@ export function explainIncident(
   const matter = effect ?? facts.asked;
   const isTimely = (one: NamedCause) => mayLeadTo(one, matter) && !isOrdinary(one);
   const suspects = suspectsOf(facts, distinct.filter(isTimely), effect);
-  // What nodes that kept running have suffered meanwhile may be a mere consequence.
+  // Problems on the nodes that kept running may be mere consequences.
   const isBystander = ({ nodes }: NamedCause) =>
     suspects.length > 0 &&
     nodes.length > 0 &&
@@ -189,7 +189,7 @@ const isSameTime = (a: Period, b: Period) =>
   Math.max(Math.abs(a.fromUnixMs - b.fromUnixMs), Math.abs(a.toUnixMs - b.toUnixMs)) <=
   Math.min(SAME_TIME_MS, periodMs(b) / 2);
 
-/** A fault explains what its consequences would. Beside a fault that lasts throughout, a short hindrance explains nothing. */
+/** A fault explains whatever its consequences would. If it lasts throughout, a brief cause explains nothing. */
 function withFaults(all: readonly NamedCause[], matter: Period, couldExplain: (one: NamedCause) => boolean) {
   const faults = all.filter(({ fault }) => fault !== undefined);
   const faultOf = (one: NamedCause) => faults.find((fault) => isConsequence(one, fault));
@@ -204,7 +204,7 @@ function withFaults(all: readonly NamedCause[], matter: Period, couldExplain: (o
     isCovered && !one.strength?.isDown && overlapMs(one, matter) < periodMs(matter) / 2;
   return {
     faultOf,
-    /** It is a fault of which the records show no consequence, while they show one of another cause. */
+    /** Whether the records show no consequence of this fault, but do show a consequence of another cause. */
     isIdle: (one: NamedCause) =>
       one.fault !== undefined && !biting.some(({ fault }) => fault === one.fault) && hasPlainCause,
     explains: (one: NamedCause) =>

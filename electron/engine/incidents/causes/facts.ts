@@ -19,7 +19,7 @@ import { type ValueGetter, highest, lowest, median, total } from '../../../share
 import { type NodeAbsence, nodeAbsencesOf, RECORD_LAG_MS, frozenPeriodOf } from './absences.ts';
 import { type TimeFormatter, createTimeFormatter } from './words.ts';
 
-/** A node tells of these once, and never says that they are over. */
+/** A node reports these alarms once, and never reports their end. */
 const MOMENTARY: ReadonlySet<AlarmKind> = new Set(['logDamaged', 'peerMessage', 'stateDiffers']);
 
 export type TimedSample = RecordedSample & Period;
@@ -32,7 +32,7 @@ export interface NodeFacts extends Omit<NodeRecording, 'samples' | 'traffic'> {
   /** What the other nodes measured of this one. */
   readonly reports: readonly PeerReport[];
   readonly absences: readonly NodeAbsence[];
-  /** null: it is not frozen now. */
+  /** null: the node is not frozen now. */
   readonly standstill: Period | null;
   readonly alarms: readonly AlarmPeriod[];
 }
@@ -67,7 +67,7 @@ const STANDS_OUT_RATIO = 4;
 export const TRAFFIC_WINDOW_MS = 5000;
 /** Clients back off between attempts, and so does TCP. */
 export const CLIENT_RETRY_MS = 10_000;
-/** Fewer are a slip, such as a mistyped password. */
+/** Fewer failures are a one-off mistake, such as a mistyped password. */
 const MIN_REPEATS = 3;
 
 export function indexFacts(facts: IncidentFacts, timeZone: string | undefined): IndexedFacts {
@@ -153,7 +153,7 @@ export const ifCallsCounted = (facts: IndexedFacts, text: string) => (hasCurrent
 export const samplesIn = ({ nodes }: Pick<IndexedFacts, 'nodes'>, period: Period) =>
   nodes.flatMap(({ samples }) => itemsDuring(samples, period));
 
-/** For something that may have lasted this much longer than the records show. */
+/** Extends the period of something that may have lasted longer than the records show. */
 export function extendPeriod(
   { nowUnixMs }: IndexedFacts,
   { fromUnixMs, toUnixMs }: Period,
@@ -203,9 +203,7 @@ export function eventsOf(node: NodeFacts, kind: string) {
 /** A record ends up to a second before its process does. */
 const ACT_DOUBT_MS = 1500;
 
-/**
- * The operator's action of one of these kinds that was running at that moment, on this node or on the whole cluster.
- */
+/** The operator's action of one of these kinds that was running at that time, on this node or the whole cluster. */
 export function operatorActionAt(
   indexed: Pick<IncidentFacts, 'acts'>,
   { kinds, node, atUnixMs }: { kinds: readonly string[]; node: Pick<NodeFacts, 'nodeId'>; atUnixMs: number },
@@ -227,8 +225,8 @@ export function repeatedEpisodes({ nodes }: IndexedFacts, figure: ValueGetter<Ti
 type AlarmPeriod = Alarm & Period;
 
 /**
- * When a node's alarms stood, from its events and from what it reports now.
- * `read`: what was read of the record. An alarm ends with the run that raised it.
+ * When a node's alarms were active, from its events and from what it reports now. `read`: what was read of the record.
+ * An alarm ends with the run that raised it.
  */
 function alarmPeriodsOf(node: NodeRecording, absences: readonly NodeAbsence[], read: Period): AlarmPeriod[] {
   const spans: (Alarm & { fromUnixMs: number; toUnixMs: number })[] = [];
@@ -246,7 +244,7 @@ function alarmPeriodsOf(node: NodeRecording, absences: readonly NodeAbsence[], r
     if (span !== undefined && isOver) span.toUnixMs = atUnixMs;
     if (span !== undefined && systemError) Object.assign(span, { text, systemError });
     if (span !== undefined) continue;
-    // It was raised before what was read.
+    // The alarm was raised before the period that was read.
     const isOld = isOver || (event.kind === 'alarmStands' && !MOMENTARY.has(kind));
     const toUnixMs = isOver || MOMENTARY.has(kind) ? atUnixMs : Math.min(endOfRun(atUnixMs), read.toUnixMs);
     spans.push({ kind, memberSlot, text, systemError, fromUnixMs: isOld ? startOfRun(atUnixMs) : atUnixMs, toUnixMs });

@@ -115,7 +115,7 @@ export function linkProblemsOf({ nodes }: IndexedFacts): LinkProblemPeriod[] {
   );
 }
 
-/** Whether both are between the same two nodes, in either direction. */
+/** Whether both links are between the same two nodes, in either direction. */
 export const isSameLink = (a: Link, b: Link) =>
   (a.sender === b.sender && a.receiver === b.receiver) || (a.sender === b.receiver && a.receiver === b.sender);
 
@@ -152,7 +152,7 @@ function isCongested(group: Episode<LinkEpisode>): boolean {
   );
   const rises = (ms: readonly number[], at: number) =>
     (ms[at] ?? 0) >= Math.max(SLOW_ROUND_TRIP_MS, (ms[at - 1] ?? Number.POSITIVE_INFINITY) * FILLING_RATIO);
-  // The first and the last sample are partly of the time before and after.
+  // The first and the last sample extend beyond the episode.
   const inner = trips.flatMap((ms) => ms.slice(1, -1));
   return (
     trips.some((ms) => ms.some((_, at) => rises(ms, at) && rises(ms, at + 1))) &&

@@ -32,7 +32,7 @@ export const HEAVY_BYTES_PER_SECOND = 2e6;
 type Row = ClientTraffic['clients'][number];
 
 export interface LoadSource<One extends Client = Row> {
-  /** Selects it in a limit. */
+  /** The name that selects this client in a limit. */
   readonly name: string;
   readonly rows: readonly One[];
 }
@@ -92,7 +92,7 @@ export function withUnlistedClients(traffic: ClientTraffic): ClientTraffic {
   return { ...traffic, clients: [...traffic.clients, ...(traffic.unlisted ?? [])] };
 }
 
-/** Most of its requests failed because the cluster was unavailable, so their number is an effect. */
+/** Whether most of the client's requests failed because the cluster was unavailable, so its load is an effect. */
 function isRetrying({ rows }: LoadSource): boolean {
   return total(rows, ({ calls }) => calls.unavailable ?? 0) > total(rows, admittedCalls) / 2;
 }
@@ -156,7 +156,7 @@ export function causeDetailsOf(facts: IndexedFacts, found: DetectedCause): Detec
   return { ...details, demand: { ...details.demand, settings: facts.settings, apiServers, isEndedByLimit } };
 }
 
-/** The rate is a tenth of that at which it was served. */
+/** The advised rate is a tenth of the rate at which the client was served. */
 export function clientDemandOf(source: LoadSource | null, period: Period, fix: ClientDemand['fix']): ClientDemand {
   if (source === null) return { resource: 'requests', fix };
   const servedRate = (total(source.rows, ({ calls }) => calls.ok ?? 0) * 1000) / periodMs(period);

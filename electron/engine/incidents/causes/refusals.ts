@@ -1,4 +1,6 @@
-/** Helpers for the causes that turn clients away: refused calls and handshakes, and client ports that cannot be reached. */
+/**
+ * Helpers for the causes that refuse clients: refused calls and handshakes, and client ports that cannot be reached.
+ */
 import {
   type CallOutcome,
   callOutcomes,

@@ -1,6 +1,6 @@
 /**
- * The rule of each cause. An explanation names them in this order: injected faults, causes that take a node down, causes
- * that slow it down, causes that turn clients away.
+ * The rule of each cause. An explanation names them in this order: injected faults, causes that take a node down,
+ * causes that slow it down, causes that refuse clients.
  */
 import { causeCatalog, type CauseName } from '../../../../cluster-node/shared/judgement/causes/catalog.ts';
 import type { CauseRule } from './cause.ts';

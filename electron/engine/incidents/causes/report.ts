@@ -31,7 +31,7 @@ const BASELINE_MS = 10_000;
 const LANES = new Set(['believedLeader', 'clientService']);
 
 interface Findings extends Omit<IncidentCourse, 'period'> {
-  /** The records do not tell. */
+  /** The records are inconclusive. */
   readonly isOpen: boolean;
   /** Everything in the period that is not normal variation. */
   readonly notable: Parameters<typeof incidentOverviewOf>[2];
@@ -78,7 +78,7 @@ export function incidentReportOf(facts: IndexedFacts, findings: Findings): Incid
 
 const impactOf = (effect: ClientEffect): Period => effect.impact ?? effect;
 
-/** The main cause in a few words, and in fewer. Empty: none is known. */
+/** Short descriptions of the main cause, longest first. Empty: none is known. */
 function briefsOf(same: readonly NamedCause[], isOpen: boolean): string[] {
   const [main] = same;
   if (main === undefined || isOpen) return [];
@@ -110,7 +110,7 @@ function fittingTitle(titles: readonly string[], overview: IncidentOverview | nu
   return title && capitalized(title);
 }
 
-/** The duration of all problems takes the first place from that of the main one. */
+/** Lists the total duration of all problems first, ahead of the main problem's duration. */
 function withTotal([main, ...rest]: IncidentReport['figures'], overview: IncidentOverview): IncidentReport['figures'] {
   if (main === undefined) return [];
   const note = overview.ongoing ? `so far; ${overview.ongoing}` : `in total, on ${overview.count} occasions`;

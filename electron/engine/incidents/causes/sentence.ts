@@ -7,11 +7,11 @@ import { type ClientEffect, describeEffect, describeLeadership, leadersIn } from
 import { hasNewTimeouts } from './experience.ts';
 import type { IndexedFacts, NodeFacts } from './facts.ts';
 
-/** Samples of different nodes do not end at the same moment, and an effect outlasts its cause. */
+/** Samples of different nodes do not end at the same time, and an effect outlasts its cause. */
 export const SAMPLE_SKEW_MS = 2000;
 const CAUSES_IN_SENTENCE = 3;
 
-/** `repeats`: further occurrences that it stands for. */
+/** `repeats`: the number of further occurrences that this one represents. */
 export type ReportedCause = DetectedCause & { readonly repeats: number };
 
 export interface IncidentStory {
@@ -20,7 +20,7 @@ export interface IncidentStory {
   readonly reasons: readonly ReportedCause[];
   /** What else happened at that time. */
   readonly beside: readonly ReportedCause[];
-  /** The records do not tell. */
+  /** The records are inconclusive. */
   readonly isOpen: boolean;
 }
 
@@ -34,7 +34,7 @@ export function summarySentence(facts: IndexedFacts, { effect, reasons, beside, 
   const isNamed = groupsOf(reasons)
     .slice(0, CAUSES_IN_SENTENCE)
     .some((group) => group.some(({ subject, nodes }) => subject && nodes[0] === leaders[0]));
-  // That the majority was gone goes without saying.
+  // The loss of the majority is implied, so it is not mentioned.
   const also = beside.filter(({ nodes }) => nodes.length > 0);
   const clauses = [
     clausesOf(reasons),

@@ -15,7 +15,7 @@ export interface MetricSignal extends Pick<SignalChange, 'label' | 'unit'> {
   readonly read: ValueGetter<TimedSample>;
   /** A difference of this size is ordinary. It is added to both sides of a comparison, so that a rise from zero is finite. */
   readonly noise: number;
-  /** A `source` points at a cause, and a `symptom` follows from many. A `workload` also rises and falls on a good day. */
+  /** A `source` points at a cause, and a `symptom` follows from many. A `workload` also rises and falls normally. */
   readonly role: 'source' | 'symptom' | 'workload';
   /** The causes that are inferred from this signal, instead of from a hard fact such as an exit code. */
   readonly causes: readonly CauseName[];

@@ -21,7 +21,7 @@ const MAX_LINES = 10;
 const MAX_REASONS = 3;
 /** Lesser facts are added up to this many lines. */
 const FILLED_LINES = 7;
-/** A leader that is elected this long after the trouble still belongs to its course. */
+/** A leader election within this time after the problem is still part of its timeline. */
 const AFTERMATH_MS = 5000;
 
 type Line = IncidentReport['timeline'][number];
@@ -35,7 +35,7 @@ export interface IncidentCourse {
   readonly effect: ClientEffect | null;
   /** What clients noticed at other times. */
   readonly otherEffects: readonly ClientEffect[];
-  /** The main one first. */
+  /** The main cause comes first. */
   readonly reasons: readonly NamedCause[];
   /** What the injected faults among the reasons did. */
   readonly consequences: readonly NamedCause[];
@@ -45,7 +45,7 @@ export interface IncidentCourse {
   readonly period: Period;
 }
 
-/** `otherLines`: how many the caller adds. */
+/** `otherLines`: the number of lines that the caller adds. */
 export function timelineOf(facts: IndexedFacts, course: IncidentCourse, otherLines: number): Line[] {
   const { effect, reasons: all, consequences, exits, period } = course;
   const repeats = exits.filter((exit) => !all.some(({ fromUnixMs }) => fromUnixMs === exit.fromUnixMs));
@@ -192,7 +192,7 @@ function beforeIt(facts: IndexedFacts, { fromUnixMs }: Period): Line[] {
   return leader ? [line('event', atUnixMs, `before: ${leader.name} was the leader${nodes}`)] : [];
 }
 
-/** What the nodes noticed first, and at worst. */
+/** The first and the worst signs that the nodes recorded. */
 function signsIn(facts: IndexedFacts, whole: Period): Line[] {
   const samples = samplesInOrder(facts, whole);
   const cutOff = samples.find(({ hasQuorum }) => hasQuorum === 0);

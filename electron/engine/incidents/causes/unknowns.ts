@@ -9,7 +9,7 @@ const LAG_MS = 3000;
 /** A node whose record begins this soon after the creation of its cluster has lost none of it. */
 const SETUP_MS = 10 * 60_000;
 
-/** The whole answer for a period that can hold nothing. null: it is a real one. */
+/** The whole explanation for a period that cannot contain any data. null: the period can contain data. */
 export function whyEmpty(facts: IndexedFacts): string | null {
   const { fromUnixMs, toUnixMs, nowUnixMs, createdAtUnixMs = 0 } = facts;
   if (fromUnixMs > nowUnixMs) return `The period ${facts.between(facts)} has not started yet.`;

@@ -7,7 +7,7 @@ import { periodMs } from '../../../shared/periods.ts';
 const HALF_DAY_MS = 12 * 3_600_000;
 /** A sample of one second is a few milliseconds longer or shorter. */
 const TENTHS_MS = 950;
-/** From this length on, tenths of a second claim more than samples know. */
+/** From this length on, tenths of a second would overstate the precision of samples. */
 const WHOLE_SECONDS_MS = 9500;
 /** A sample ends this long before or after the edge of what was read. */
 const EDGE_MS = 1100;
@@ -35,7 +35,7 @@ export interface TimeFormatter {
   /** "from 14:02:11 to 14:02:40". */
   readonly between: (period: Period) => string;
   readonly goesOn: (period: Period) => boolean;
-  /** It reaches an end of what was read, so it may be longer. */
+  /** Whether the period reaches an edge of the data that was read, so that it may be longer. */
   readonly isCut: (period: Period) => boolean;
 }
 
@@ -44,7 +44,7 @@ interface Horizon {
   readonly whole: Period;
   /** What was read of the records. */
   readonly read: Period;
-  /** What lasts until this moment still goes on. */
+  /** A period that lasts until this time counts as ongoing. */
   readonly latestUnixMs: number;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Opens and closes incidents. It looks at the fleet once a second. For a time in which it could not see a cluster, it
+ * Opens and closes incidents. It checks the fleet once a second. For a time in which it could not see a cluster, it
  * replays the nodes' recordings.
  */
 import { ClusterTrend } from '../../../../cluster-node/shared/judgement/cluster-trend.ts';
@@ -65,7 +65,7 @@ export class IncidentMonitor {
     await Promise.all(
       behind.filter(({ lifecycle }) => lifecycle !== 'destroying').map((cluster) => this.#replay(cluster)),
     );
-    // The watch may have started a search of the last seconds meanwhile.
+    // The monitor may have started a search of the last seconds meanwhile.
     for (const { clusterId } of behind) await this.#searches.get(clusterId)?.done;
     if (behind.length > 0 && !this.#stopping.signal.aborted) this.#poll();
   }
@@ -100,7 +100,7 @@ export class IncidentMonitor {
     }
   }
 
-  /** So the status is not green above an open incident. */
+  /** Keeps the status from being green while an incident is open. */
   #openTrends(cluster: ClusterView, { symptoms, recurring }: SymptomLog): IncidentTrends {
     const isOwn = ({ clusterId }: { clusterId: string | null }) => clusterId === cluster.clusterId;
     const isSlow = symptoms.some((one) => isOwn(one) && one.kind === 'slowCommits' && one.endedAtUnixMs === null);

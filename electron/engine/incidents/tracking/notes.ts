@@ -1,4 +1,4 @@
-/** Notes that operators put on moments of a cluster. They are kept in the fleet file. */
+/** Notes that operators attach to points in a cluster's history. They are kept in the fleet file. */
 import { randomUUID } from 'node:crypto';
 import {
   type ClusterPeriod,

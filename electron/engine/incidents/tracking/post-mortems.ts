@@ -27,7 +27,7 @@ import { ANY_TIME_ZONE, withLocalTimes } from '../causes/words.ts';
 import type { IncidentParts } from './period-activity.ts';
 
 const POST_MORTEM = 'postMortem';
-/** What each post-mortem rests on. These small documents are read at startup. */
+/** The evidence on which each post-mortem is based. These small documents are read at startup. */
 const BASIS = 'postMortemBasis';
 const MAX_POINTS = 300;
 /** A longer period gets fewer frames than one per second. */
@@ -194,7 +194,7 @@ export class PostMortems {
   }
 }
 
-/** An incident whose times have changed a lot needs a new post-mortem, whatever that rests on. */
+/** An incident whose times have changed a lot needs a new post-mortem, even one with less evidence. */
 function losesEvidence(before: Basis, now: Basis): boolean {
   const isSame =
     periodContains(widenPeriod(before, INCIDENT_MARGIN_MS), now) &&

@@ -8,7 +8,7 @@ import type { FleetStore } from '../../state/store/store.ts';
 const SEARCHED = 'incidentsSearched';
 
 const gapSchema = unsearchedPeriodSchema.omit({ clusterId: true }).extend({
-  /** If one node's record is lacking. An `unreadable` period is searched again when that node's host answers. */
+  /** The node whose record is missing. An `unreadable` period is searched again when its host answers. */
   nodeId: z.string().optional(),
   notedAtUnixMs: z.number(),
 });

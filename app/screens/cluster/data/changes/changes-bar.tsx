@@ -60,7 +60,7 @@ export function ChangesBar({ filter, ...props }: { filter: ChangeFilter; mayUndo
   );
 }
 
-/** A field whose text is in the address. That follows a moment later, so the field keeps its own text while it has the focus. */
+/** A field whose text is stored in the URL. The URL lags behind, so the field keeps its own text while focused. */
 function useTyped(name: string, value: string) {
   const [typed, setTyped] = useState<string | null>(null);
   return {
@@ -73,7 +73,7 @@ function useTyped(name: string, value: string) {
   };
 }
 
-/** It is read on Enter, or when it loses the focus. */
+/** The field is parsed on Enter, or when it loses the focus. */
 function TimeField(props: { name: 'from' | 'to'; label: string; placeholder: string; unixMs: number | null }) {
   const [typed, setTyped] = useState<string | null>(null);
   const [problem, setProblem] = useState<string | null>(null);

@@ -1,4 +1,4 @@
-/** Who changed which keys and when, newest first, with a way to take each change back. */
+/** Who changed which keys and when, newest first, with a button to undo each change. */
 import { useInfiniteQuery, useQuery } from '@tanstack/react-query';
 import { Info, RotateCw } from 'lucide-react';
 import { useState } from 'react';
@@ -35,7 +35,7 @@ import type { UndoSelection } from './undo-form.tsx';
 const PAGE = 100;
 /** Beyond this many pages, the table would make the window slow. */
 const MAX_PAGES = 10;
-/** A deletion of so many keys is named above the list. */
+/** A deletion of at least this many keys is named above the list. */
 const MANY_KEYS = 10;
 const LEAST_AXIS_MS = 60_000;
 

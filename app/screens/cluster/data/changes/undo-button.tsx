@@ -20,7 +20,7 @@ export function UndoButton(props: { scope: UndoScope; revision: number; mayBeUnd
     calls.kv.previewUndo.queryOptions({
       input: { ...keys, target: { kind: 'revisions', spans: [[revision, revision]] }, seen: null },
       enabled: onUndo !== null && props.mayBeUndone && isNear,
-      // Writes and the Refresh button invalidate it. Scrolling must not.
+      // Writes and the Refresh button invalidate this query. Scrolling must not.
       staleTime: Number.POSITIVE_INFINITY,
     }),
   );

@@ -1,4 +1,4 @@
-/** Takes back some revisions, or all changes of a prefix since a time. It says where it stands when it is stopped. */
+/** Undoes some revisions, or all changes of a prefix since a time. If stopped, it reports how far it got. */
 import { useState } from 'react';
 import {
   type UndoCounts,
@@ -45,7 +45,7 @@ export function UndoDialog(props: {
   const [seen, setSeen] = useState<number | null>(null);
   const { last, run, stop } = useBatches<UndoProgress>();
   const [total, setTotal] = useState(0);
-  /** Resolves also after a failure, because the keys before it are written. */
+  /** Resolves even after a failure, because the earlier keys have already been written. */
   const write = async (plan: UndoPlan, why: string | null): Promise<Ended> => {
     setTotal(plan.total);
     try {

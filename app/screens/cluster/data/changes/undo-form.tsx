@@ -1,4 +1,4 @@
-/** What an undo takes back: given revisions, or the changes since a time that a form describes. */
+/** What an undo reverts: given revisions, or the changes since a time that a form describes. */
 import { type ReactNode } from 'react';
 import type { ChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import type { RevisionSpans } from '../../../../../cluster-node/shared/contract/clients/revision-spans.ts';
@@ -10,7 +10,7 @@ import { formatTimestamp } from '../../../../words/format.ts';
 import { keyProblem } from '../key-problem.ts';
 import { parseChangeFilter, splitPatterns, patternsProblem, parseTypedTime } from './filter.ts';
 
-/** A filter fills the form at first. */
+/** A filter provides the form's initial values. */
 export type UndoSelection = (Pick<ChangeFilter, 'prefix' | 'match'> & { readonly spans: RevisionSpans }) | ChangeFilter;
 
 interface Question {

@@ -1,4 +1,4 @@
-/** Imports a file of keys. It compares the file with the cluster first, and says where it stands when it is stopped. */
+/** Imports a file of keys, after comparing it with the cluster. If stopped, it reports how far it got. */
 import { useState } from 'react';
 import { plural } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ImportResult } from '../../../../../electron/contract/key-file.ts';
@@ -28,7 +28,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
   const { withLeased, overwrite } = form.values;
   const { last, run, stop } = useBatches<ImportResult>();
   const [total, setTotal] = useState<number>();
-  /** Resolves with the error that ended it, because the keys before that one are written. */
+  /** Resolves with the error that ended the import, because the earlier keys have already been written. */
   const write = async (plan: ImportPlan, why: string | null) => {
     setTotal(plan.total);
     const about = { clusterId, overwrite, fileName: file?.name ?? '', why };
@@ -133,7 +133,7 @@ function withFailure(error: unknown): unknown {
   return Object.assign(error, { data: { ...failureOf(error), kind: error.kind, nextStep: error.nextStep } });
 }
 
-/** The keys of a file by what the cluster has, with some examples. */
+/** The file's keys, grouped by their state in the cluster, with some examples. */
 function ImportPreview({ plan, overwrite }: { plan: ImportPlan; overwrite: boolean }) {
   const { tallies } = plan;
   const groups = [

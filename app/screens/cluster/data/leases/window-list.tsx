@@ -58,7 +58,7 @@ export function PagedList<Row>(props: {
     placeholderData: keepPreviousData,
     refetchInterval: refetchEvery(LEASE_REFRESH_MS),
   });
-  // Times that are no longer read are not shown.
+  // After an error, hide the rows, because their remaining times are no longer updated.
   const page = query.error === null ? query.data : undefined;
   const rowAt = (at: number) => page?.rows[at - page.offset];
   const within = page?.rows.findIndex((row) => idOf(row) === props.selected) ?? -1;

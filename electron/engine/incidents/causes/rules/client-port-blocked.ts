@@ -100,7 +100,7 @@ function blockages(facts: IndexedFacts, node: NodeFacts): DetectedCause[] {
   });
 }
 
-/** No host is to blame: the peers get through, so the fault is on the way from the console's network. */
+/** No host is to blame: the peers get through, so the fault is on the path from the console's network. */
 function seenOnlyByConsole(facts: IndexedFacts): DetectedCause[] {
   const broken = (facts.brokenPaths ?? []).flatMap((path) => {
     const node = facts.nodes.find(({ memberSlot }) => memberSlot === path.memberSlot);

@@ -21,7 +21,7 @@ import type { IndexedFacts, TimedSample } from '../facts.ts';
 import { durationText, timesText } from '../words.ts';
 
 const NOISE_MS = 100;
-/** Waiting for this long is not giving up early. */
+/** A client that waits this long has not given up early. */
 const PATIENT_MS = 1000;
 /** Readers miss a key within this time of its deletion. */
 const NOTICE_MS = 5000;
@@ -34,7 +34,7 @@ const SLOWED_RATIO = 0.75;
 type Rise = ReturnType<typeof risingEpisodes>[number] & ReturnType<typeof dominantClient>;
 
 interface Trouble {
-  /** A rise in any of them counts. */
+  /** A rise in any of these counters triggers the rule. */
   readonly kinds: readonly (ClientEventKind | 'tcpRetransmits' | 'tcpOutOfOrder')[];
   /** What the kinds count, in the plural. */
   readonly counted: string;
@@ -95,7 +95,9 @@ function ruleFor({ kinds, counted, effect, describe, symptomOf = [] }: Trouble):
 const typicalIn = ({ nodes }: IndexedFacts, period: Period, figure: ValueGetter<TimedSample>) =>
   nodes.map(({ samples }) => median(itemsDuring(samples, period), figure) ?? 0);
 
-/** Whether a time grew on some node. A busy host is always somewhat slow, and that explains no new problem. */
+/**
+ * Whether a measured duration grew on some node. A busy host is always somewhat slow, and that explains no new problem.
+ */
 function hasGrown(facts: IndexedFacts, rise: Period, ms: ValueGetter<TimedSample>): boolean {
   const worst = (period: Period) => Math.max(...typicalIn(facts, period, ms));
   return worst(rise) > 2 * worst(periodJustBefore(rise)) + NOISE_MS;

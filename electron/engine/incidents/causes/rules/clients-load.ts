@@ -71,7 +71,7 @@ const REST_MS = 3000;
 const COSTLY_MS = 100;
 /** Faster calls are not slow, however fast they usually are. */
 const SLOW_CALL_MS = 20;
-/** So many requests at once, at this rate, are a flood even if the records have no calmer time. */
+/** This concurrency at this rate is a flood, even if the records have no quieter period for comparison. */
 const FLOOD = { concurrent: 100, perSecond: 500 };
 /** A client with fewer watches gets many events only because of what others write. */
 const MANY_WATCHES = 1000;
@@ -116,7 +116,7 @@ export const clientsLoadRule: CauseRule = {
           requests(sample) >= mostRequests || clientBytes(sample) >= mostBytes || isFlooded(sample) || isCostly(sample),
       );
     });
-    // Those who read much may write nothing, and the writers may call another node.
+    // Heavy readers may write nothing, and the writers may call another node.
     const isSlower = (sample: TimedSample) =>
       (sample.longestPauseMs ?? 0) >= COSTLY_MS ||
       (sample.callP99Ms ?? 0) > slowCallMs ||

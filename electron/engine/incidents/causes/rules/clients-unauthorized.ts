@@ -1,4 +1,4 @@
-/** Clients were refused again and again for who they are: their user, its permissions, or their certificate. */
+/** Clients were refused repeatedly because of their identity: their user, its permissions, or their certificate. */
 import type { CauseRule } from '../cause.ts';
 import { ifCallsCounted } from '../facts.ts';
 import { signOfRefusals, findRefusedClients } from '../refusals.ts';

@@ -13,7 +13,7 @@ import { clientEventsIn, dominantClient } from '../experience.ts';
 import { describeWorstValue, eventsOf, type IndexedFacts, type NodeFacts, type TimedSample } from '../facts.ts';
 
 const MIN_CONNECTIONS = 300;
-/** At one node. An overloaded node admits few clients. */
+/** New connections per second at one node. An overloaded node admits few clients. */
 const MIN_PER_SECOND = 10;
 const RISE_RATIO = 4;
 /** The event loops were late for this share of the time. */

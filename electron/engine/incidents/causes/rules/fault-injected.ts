@@ -51,7 +51,7 @@ function ofThisConsole(facts: IndexedFacts): DetectedCause[] {
     // A console that was closed does not know that another one has healed the fault.
     const reportedEnd = held.every(({ isEndTold }) => isEndTold) ? highest(held, (one) => one.toUnixMs) : null;
     const period = { fromUnixMs, toUnixMs: Math.max(fromUnixMs, reportedEnd ?? toUnixMs ?? facts.nowUnixMs) };
-    // One order can place a fault on each of several nodes.
+    // One request can place a fault on each of several nodes.
     const alike = facts.faults.filter(
       (one) => one.kind === kind && periodsOverlap(period, { ...one, toUnixMs: one.toUnixMs ?? facts.nowUnixMs }),
     );

@@ -39,7 +39,7 @@ const hasStallingEnd = (link: LinkEpisode) =>
     ({ samples }) => (median(itemsDuring(samples, link), ({ longestPauseMs }) => longestPauseMs) ?? 0) >= LONG_PAUSE_MS,
   );
 
-/** The link was still silent at the end of the episode's first sample, so that one tells when the silence began. */
+/** The link was still silent at the end of the episode's first sample, so that sample shows when the silence began. */
 function silenceOf(link: LinkEpisode): LinkSilence {
   const [first] = link.parts;
   const fromUnixMs = first ? first.toUnixMs - (first.silentMs ?? 0) : link.fromUnixMs;

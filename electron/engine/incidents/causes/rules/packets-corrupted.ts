@@ -1,11 +1,11 @@
-/** TLS found that bytes between two nodes had changed on the way, which TCP's checksum had let pass. */
+/** TLS found that bytes between two nodes had changed in transit, undetected by TCP's checksum. */
 import { asSentence } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { CORRUPTION_THRESHOLDS } from '../../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import { episodesOf, toPeriod, widenPeriod } from '../../../../shared/periods.ts';
 import { type CauseRule, journalEvidence } from '../cause.ts';
 import { linkProblemsOf, ifLinksAreKnown, locateLinkEpisodes, signOfLinkProblem } from '../links.ts';
 
-/** Each time, the connection ends, and it takes a moment until the next one carries messages. */
+/** Each corruption ends the connection, and the next connection takes this long to carry messages. */
 const RECONNECT_MS = 1000;
 
 export const packetsCorruptedRule: CauseRule = {

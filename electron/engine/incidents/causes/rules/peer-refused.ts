@@ -9,7 +9,7 @@ import { type LinkProblemPeriod, ifLinksAreKnown, linkRefusalsOf, signOfLinkProb
 import { nodeNamesOf } from '../words.ts';
 import { hadWrongClock } from './certificates-expired.ts';
 
-/** The most telling first. */
+/** The most informative reason comes first. */
 const reasons: readonly (readonly [LinkProblem, why: string])[] = [
   ['data', 'its data is older than before or on another disk, or its release cannot read the log'],
   ['identity', 'another node or cluster responds at its address, or it has the certificate of another node or cluster'],
@@ -20,7 +20,7 @@ const reasons: readonly (readonly [LinkProblem, why: string])[] = [
 const linkOf = ({ flaw, sender, receiver }: LinkProblemPeriod) =>
   refusedLink(receiver.memberSlot, { memberSlot: sender.memberSlot, flaw });
 
-/** Such a node refuses every certificate as not valid yet. */
+/** A node whose clock is behind refuses every certificate as not valid yet. */
 function clockBehind(nodes: readonly NodeFacts[]) {
   const hosts = [...new Set(nodes.map(({ hostName }) => hostName))];
   const clock = `clock${hosts.length > 1 ? 's' : ''}`;

@@ -24,7 +24,7 @@ import { type IndexedFacts, type NodeFacts, samplesIn, wasNodeDown } from '../fa
 import { mainLoadSource, bytesReceived, withUnlistedClients } from '../load-source.ts';
 import { nodeNamesOf } from '../words.ts';
 
-/** A writer is named only if it sent this share of the database's size in this time before. */
+/** A writer is named only if it sent this share of the database's size in this time before the quota was reached. */
 const FILLING = { ratio: 0.05, ms: 300_000 };
 const MOSTLY_EMPTY_RATIO = 1 / 3;
 /** For nodes that do not record their size. */

@@ -124,7 +124,10 @@ function deviceVerdict(samples: readonly TimedSample[], syncMs: number): { remar
   };
 }
 
-/** A hung disk also blocks the node's own flight record, so this uses what the node told its peers and the console. */
+/**
+ * A hung disk also blocks the node's own flight record, so this uses what the node reported to its peers and the
+ * console.
+ */
 function unrecorded(node: NodeFacts): DetectedCause[] {
   const hang = diskHangOf(node);
   const pending =

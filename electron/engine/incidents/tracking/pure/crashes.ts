@@ -9,7 +9,7 @@ import { timesText } from '../../causes/words.ts';
 import type { TrackedSymptom } from './tracked-symptom.ts';
 
 const SAME_SERIES_MS = 600_000;
-/** Two readings of a record may date a crash this differently. */
+/** Two readings of a record may differ by this much in the time of the same crash. */
 const SAME_CRASH_MS = 250;
 const MAX_CRASHES = 200;
 /** A node that stays down also has a symptom of its own, so its crash is given this length until it is back. */

@@ -1,6 +1,6 @@
 /**
- * Gathers symptoms into incidents. The worst one names the incident, and takes in those that came and went with it. One
- * that began long before it, or lasts long after it, is an incident of its own.
+ * Groups symptoms into incidents. The worst symptom names the incident, which includes the symptoms that began and
+ * ended with it. A symptom that began long before, or lasts long after, is a separate incident.
  */
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { conditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
@@ -23,7 +23,7 @@ const MAX_REPEATS = 20;
 const rankOf = ({ condition }: TrackedSymptom) =>
   condition ? conditionNames.indexOf(condition) : conditionNames.length;
 const endOf = ({ endedAtUnixMs }: TrackedSymptom) => endedAtUnixMs ?? Number.POSITIVE_INFINITY;
-/** What an earlier release has kept stays as it was. Troubles of certificates, backups and growth last whatever else happens. */
+/** Symptoms stored by an earlier release are not regrouped. Certificate, backup and growth problems are independent. */
 const standsAlone = ({ condition, kind }: TrackedSymptom) =>
   condition === undefined || kind === 'certificates' || kind === 'backup' || kind === 'growth';
 
@@ -40,7 +40,7 @@ export function groupSymptoms(symptoms: readonly TrackedSymptom[]): SymptomGroup
   for (const worst of free) {
     free.delete(worst);
     const group: [TrackedSymptom, ...TrackedSymptom[]] = [worst];
-    // An outage takes in what is near any of its parts.
+    // An outage includes every symptom that is close in time to any of its parts.
     const core = [worst];
     let [fromUnixMs, toUnixMs] = [worst.beganAtUnixMs, endOf(worst)];
     for (const other of standsAlone(worst) ? [] : free) {
@@ -111,7 +111,7 @@ function isPhaseOf(group: SymptomGroup, other: SymptomGroup, all: readonly Track
   );
 }
 
-/** Keeps the first and the last times of a symptom that comes and goes. The first outage takes over those left out. */
+/** Keeps the first and last occurrences of a recurring symptom. The first outage absorbs the omitted ones. */
 function withFewRepeats(group: SymptomGroup): SymptomGroup {
   if (group.length <= MAX_REPEATS) return group;
   const leftOut = new Set<TrackedSymptom>();
@@ -140,13 +140,13 @@ function isNear(other: TrackedSymptom, core: readonly TrackedSymptom[]): boolean
     if (isOutage(other))
       return other.beganAtUnixMs <= endOf(one) + APART_MS / 2 && one.beganAtUnixMs <= endOf(other) + APART_MS / 2;
     const leadMs = one.beganAtUnixMs - other.beganAtUnixMs;
-    // While a node is down for days, another trouble is news.
+    // If a node has been down for days, a new problem is a separate incident.
     const isLate = !isOutage(one) && -leadMs > MAX_LEAD_MS;
     return leadMs <= MAX_LEAD_MS && !isLate && other.seenAtUnixMs <= endOf(one) + MAX_TAIL_MS;
   });
 }
 
-/** An outage has the times in which no client could write. Another incident has those of all its symptoms. */
+/** An outage spans the time in which no client could write. Any other incident spans all its symptoms. */
 export function incidentOfGroup(group: SymptomGroup): Incident {
   const [worst] = group;
   const timed = isOutage(worst) ? group.filter(isOutage) : group;
@@ -169,7 +169,7 @@ export function incidentOfGroup(group: SymptomGroup): Incident {
   };
 }
 
-/** An outage is remembered for what caused most of it, not for the restart that ended it. */
+/** An outage is named after what caused most of it, not after the restart that ended it. */
 function longestOf(symptoms: readonly TrackedSymptom[]): TrackedSymptom {
   const lengthOf = (one: TrackedSymptom) => one.seenAtUnixMs - one.beganAtUnixMs;
   return symptoms.reduce((longest, one) => (lengthOf(one) > lengthOf(longest) ? one : longest));

@@ -1,4 +1,4 @@
-/** The incidents that a log of symptoms makes. An incident keeps its number when symptoms join or leave it. */
+/** Derives incidents from symptoms. An incident keeps its number when symptoms join or leave it. */
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Incident } from '../../../../contract/incidents.ts';
 import { type SymptomGroup, groupSymptoms, incidentOfGroup } from './grouping.ts';
@@ -32,7 +32,7 @@ export class IncidentLog {
     if (this.symptoms !== before) this.#regroup();
   }
 
-  /** The marks stay with the worst symptom, so an incident that becomes worse is news again. */
+  /** Read and notification marks belong to the worst symptom, so an incident that worsens is reported again. */
   mark(
     incidents: readonly Incident[],
     marksOf: (incident: Incident) => Partial<Pick<Incident, 'isRead' | 'told'>>,
@@ -57,7 +57,10 @@ export class IncidentLog {
     this.incidents = groups.map(({ incident }) => incident);
   }
 
-  /** If a group splits, the part that named the incident keeps the number, or else the worse part. New numbers follow the order of time. */
+  /**
+   * If an incident splits, the group with its former worst symptom keeps the number, or else the worse group does. New
+   * numbers are assigned in chronological order.
+   */
   #numbered(groups: readonly SymptomGroup[]): SymptomGroup[] {
     const numbers = new Map<SymptomGroup, number>();
     const taken = new Set<number>();

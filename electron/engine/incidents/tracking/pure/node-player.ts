@@ -1,4 +1,4 @@
-/** Plays one node's recording: what is known of the node at each moment. */
+/** Replays one node's flight record, giving the node's known state at any time. */
 import type {
   RecordedEvent,
   RecordedSample,
@@ -17,20 +17,20 @@ import type { NodeRecording } from '../../../../contract/causes.ts';
 
 export const REPLAY_STEP_MS = 1000;
 
-/** A node at one moment. Without `sample` and `absence`, nothing is known of it. */
+/** A node at one point in time. Without `sample` and `absence`, nothing is known of it. */
 export interface ReplayedNodeState {
   readonly node: NodeRecording;
   readonly sample: RecordedSample | null;
-  /** Its decided slot has not changed since the sample before. */
+  /** The node's decided slot has not changed since the previous sample. */
   readonly isStill: boolean;
-  /** Why it did not run. */
+  /** Why the node was not running. */
   readonly absence: { readonly way: NodeRunEnd['way'] | 'paused'; readonly text: string } | null;
   readonly alarms: readonly Alarm[];
   readonly pathFlaws?: readonly PathProblem[] | undefined;
   readonly refusals?: readonly PeerRefusal[] | undefined;
 }
 
-/** The returned function takes moments in ascending order. */
+/** The returned function takes times in ascending order. */
 export function createNodeReplayer(node: NodeRecording): (atUnixMs: number) => ReplayedNodeState {
   const ends = [...node.events, { atUnixMs: node.readAtUnixMs, lastRun: node.lastRun }].flatMap(
     ({ atUnixMs, lastRun }) => (lastRun ? [{ ...lastRun, upToUnixMs: atUnixMs }] : []),
@@ -60,14 +60,14 @@ export function createNodeReplayer(node: NodeRecording): (atUnixMs: number) => R
   };
 }
 
-/** What the node found on its host. Takes moments in ascending order. */
+/** What the node found on its host. The returned function takes times in ascending order. */
 export function createFindingReplayer({ events }: NodeRecording): (atUnixMs: number) => HostFinding[] {
   const standing = new Map<string, HostFinding & { untilUnixMs: number }>();
   let next = 0;
   return (atUnixMs) => {
     for (let event = events[next]; event !== undefined && event.atUnixMs <= atUnixMs; event = events[++next]) {
       const { kind, finding } = event;
-      // A new run repeats what still stands, and says nothing of what was mended while the node was down.
+      // A new run repeats the active findings, but does not report those resolved while the node was down.
       if (kind === 'runBegan')
         for (const one of standing.values())
           one.untilUnixMs = Math.min(one.untilUnixMs, event.atUnixMs + FINDING_REPEAT_MS.bad);

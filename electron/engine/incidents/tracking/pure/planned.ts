@@ -33,10 +33,10 @@ export function graceDeadlinesOf(kind: string, endedAtUnixMs: number | null): nu
   return kind === 'nodeStop' ? [endedAtUnixMs, endedAtUnixMs + MAINTENANCE_MS] : [endedAtUnixMs];
 }
 
-/** A cluster at one moment. */
+/** A cluster at one point in time. */
 export interface PlannedWorkContext {
   readonly atUnixMs: number;
-  /** Its operations. `nodeId` null: on all nodes. */
+  /** The cluster's operations. `nodeId` null: on all nodes. */
   readonly acts: readonly (Period & { readonly kind: string; readonly nodeId: string | null })[];
   readonly nodes: readonly { readonly nodeId: string; readonly hostId: string; readonly isStopped: boolean }[];
   /** When a client was last served. null: never, as far as known. */
@@ -44,8 +44,8 @@ export interface PlannedWorkContext {
 }
 
 /**
- * Maintenance covers the troubles of its host, and the margin that is lost with that host alone. It never covers what
- * clients suffer. `missing`: the hosts of the voters that do not work.
+ * Maintenance excuses the problems of its host, and the fault tolerance lost with that host alone. It never excuses
+ * effects on clients. `missing`: the hosts of the voters that do not work.
  */
 export function isDueToMaintenance(trouble: HealthProblem, hostId: string, missing: readonly string[]): boolean {
   return trouble.hostId === hostId || (trouble.kind === 'noMargin' && missing.every((one) => one === hostId));

@@ -1,4 +1,4 @@
-/** Makes the judge's evidence from what the nodes have recorded at one moment. */
+/** Builds `HealthEvidence` from what the nodes recorded at one point in time. */
 import type { RecordedSample } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { servingReportIn } from '../../../../../cluster-node/shared/contract/clients/serving.ts';
 import { isStoppedByAlarm } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
@@ -100,7 +100,7 @@ function reportOf(state: ReplayedNodeState, sample: RecordedSample, electionTime
   const isStalled = sample.stalledMs === null && leads(state) && isStill && (sample.undecidedSlots ?? 0) > 0;
   return {
     believedLeader: sample.believedLeader === node.memberSlot && !leads(state) ? 0 : (sample.believedLeader ?? 0),
-    // The nodes' samples end at different moments, so their ballots cannot be compared.
+    // The nodes' samples end at different times, so their ballots cannot be compared.
     leaderBallot: 0,
     reachesQuorum: reachesQuorum(sample),
     hears: sample.peers

@@ -97,7 +97,7 @@ function judgeOf(given: SymptomReplayInput) {
   };
 }
 
-/** Leaves out space: a node does not know the mount point, by which a live look names the same trouble. */
+/** Omits disk space: a node does not know the mount point, by which live monitoring identifies that problem. */
 function hostPlayerOf(node: NodeRecording): (atUnixMs: number) => HealthProblem[] {
   const host = { id: node.hostId, name: node.hostName, clusterId: null, hostId: node.hostId };
   const findingsAt = createFindingReplayer(node);

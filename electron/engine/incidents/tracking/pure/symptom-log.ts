@@ -1,4 +1,4 @@
-/** Turns troubles into symptoms with a beginning and an end. Troubles that last only a moment are ignored. */
+/** Turns health problems into symptoms with a beginning and an end. Very brief problems are ignored. */
 import { conditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type ProblemRecurrence, RecurrenceTracker } from '../../../../../cluster-node/shared/judgement/recurrence.ts';
 import type { HealthProblem } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
@@ -6,27 +6,27 @@ import type { Symptom } from '../../../../contract/incidents.ts';
 import { isSameSeries, joinSeries } from './crashes.ts';
 import { type TrackedSymptom, incidentNumberOf } from './tracked-symptom.ts';
 
-/** What is wrong at one moment. */
+/** The problems at one point in time. */
 export interface ProblemSnapshot {
   readonly atUnixMs: number;
   readonly troubles: readonly HealthProblem[];
-  /** Whether the state of this trouble is currently unknown. Its symptom then stays open. */
+  /** Whether the state of this problem is currently unknown. Its symptom then stays open. */
   readonly isUnknown: (symptom: Pick<Symptom, 'kind' | 'clusterId' | 'hostId'>) => boolean;
-  /** Whether an operator's plan accounts for this trouble. It then opens no symptom, but keeps one open. */
+  /** Whether an operator's plan accounts for this problem. It then opens no symptom, but keeps one open. */
   readonly isPlanned: (trouble: HealthProblem) => boolean;
-  /** Whether a fault is active. The short faults of a drill do not add up. */
+  /** Whether a fault is active. The short faults of a drill do not count as a recurring problem. */
   readonly isInjected?: (trouble: HealthProblem) => boolean;
-  /** Whether only samples are late. That is no trouble of the cluster, so it does not add up either. */
+  /** Whether only the samples are late. That is not a problem of the cluster, so it does not count as recurring. */
   readonly isLate?: (trouble: HealthProblem) => boolean;
 }
 
-/** A trouble that was seen lately. */
+/** A problem that was seen recently. */
 interface Tracked {
   readonly sinceUnixMs: number;
   seenAtUnixMs: number;
-  /** Time of the first check that no longer found it. null: there was none since it was last seen. */
+  /** Time of the first check that no longer found the problem. null: there was none since it was last seen. */
   goneAtUnixMs: number | null;
-  /** Number of checks that found it, minus those that did not. */
+  /** Number of checks that found the problem, minus those that did not. */
   lead: number;
 }
 
@@ -34,14 +34,14 @@ interface Tracked {
 const RENEW_MS = 10_000;
 /** If two checks are further apart than this, the time between them counts as unobserved. */
 const GAP_MS = 15_000;
-/** An alert waits this many times as long as an incident. Spells add up for both at the same moment. */
+/** An alert waits this many times as long as an incident. Both detect a recurrence at the same time. */
 const ALERT_FACTOR = 2;
 const UNREPORTED = { isRead: false, told: 'nothing' } as const;
 
 export class SymptomLog {
   /** Newest first. A change replaces the list and the changed symptom. */
   symptoms: readonly TrackedSymptom[];
-  /** The troubles that keep coming back, also between their spells. */
+  /** The recurring problems, listed even between their episodes. */
   recurring: readonly HealthProblem[] = [];
   readonly #tracked = new Map<string, Tracked>();
   readonly #recurrences = new RecurrenceTracker<HealthProblem>();
@@ -83,7 +83,7 @@ export class SymptomLog {
     }
   }
 
-  /** It opens a symptom at once, from its first spell that no other symptom has. */
+  /** A recurring problem opens a symptom at once, starting at its first episode that no other symptom covers. */
   #seeRecurring({ trouble, spells }: ProblemRecurrence<HealthProblem>, atUnixMs: number): void {
     if (this.#open(trouble.key) === undefined) this.#tracked.delete(trouble.key);
     const freeFromUnixMs = this.#beginning(trouble, -Infinity);
@@ -104,13 +104,13 @@ export class SymptomLog {
       if (atUnixMs - sinceUnixMs >= lastsMs)
         this.#add({ ...seen, beganAtUnixMs: sinceUnixMs, endedAtUnixMs: null, isEndKnown: false, foundIn: 'live' });
     } else if (open.title !== trouble.title || open.text !== trouble.text || atUnixMs - open.seenAtUnixMs >= RENEW_MS) {
-      // A warning that has come true is news again.
+      // A warning that has become a failure is reported again.
       const marks = open.level === 'warn' && trouble.level === 'bad' ? UNREPORTED : {};
       this.put({ ...open, ...seen, ...worstOf(open, trouble), ...marks, partOf: incidentNumberOf(open) ?? undefined });
     }
   }
 
-  /** A trouble that has lasted since its last symptom began was only out of sight, so that symptom continues. */
+  /** If a problem has lasted since its last symptom began, it was merely unobserved, so that symptom continues. */
   #reopen(key: string, sinceUnixMs: number): TrackedSymptom | undefined {
     const last = this.symptoms.find((one) => one.key === key);
     if (last === undefined || sinceUnixMs >= Math.min(last.beganAtUnixMs + SKEW_MS, last.seenAtUnixMs))
@@ -119,7 +119,7 @@ export class SymptomLog {
     return this.#open(key);
   }
 
-  /** Never before the end of the last symptom of its kind. */
+  /** A symptom never begins before the previous symptom of its kind has ended. */
   #beginning({ key }: HealthProblem, earliestUnixMs: number): number {
     return Math.max(earliestUnixMs, this.symptoms.find((one) => one.key === key)?.endedAtUnixMs ?? earliestUnixMs);
   }
@@ -169,7 +169,7 @@ export class SymptomLog {
     const isEndKnown = found.isEndKnown || known.isEndKnown;
     const ended = { ...known, beganAtUnixMs, seenAtUnixMs, endedAtUnixMs: seenAtUnixMs, isEndKnown };
     if (known.seenAtUnixMs >= blindUpToUnixMs && found.isEndKnown && seenAtUnixMs < blindUpToUnixMs - GAP_MS) {
-      // The trouble existed before and after the unobserved period, but not throughout it.
+      // The problem existed before and after the unobserved period, but not throughout it.
       this.put(ended);
       this.#add({ ...known, beganAtUnixMs: blindUpToUnixMs, partOf: undefined });
     } else if (seenAtUnixMs < known.seenAtUnixMs) this.put({ ...known, beganAtUnixMs });
@@ -197,7 +197,7 @@ export class SymptomLog {
   }
 }
 
-/** An outage that ends with an election is remembered for its lost quorum. */
+/** An outage that ends with an election is named after its lost quorum. */
 function worstOf({ condition, past }: TrackedSymptom, now: HealthProblem): Pick<TrackedSymptom, 'condition' | 'past'> {
   const wasWorse = condition !== undefined && conditionNames.indexOf(condition) < conditionNames.indexOf(now.condition);
   return wasWorse ? { condition, past } : { condition: now.condition, past: now.past };

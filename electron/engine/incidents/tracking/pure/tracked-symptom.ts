@@ -5,9 +5,9 @@ import { incidentSchema } from '../../../../contract/incidents.ts';
 
 /** `incidentId` numbers the symptoms here. */
 export const trackedSymptomSchema = incidentSchema.omit({ symptoms: true }).extend({
-  /** The number of its incident. */
+  /** The number of the symptom's incident. */
   partOf: z.number().int().optional(),
-  /** The worst that it has been. `past` tells of that. */
+  /** The symptom's worst condition so far, which `past` describes. */
   condition: z.enum(conditionNames).optional().catch(undefined),
   past: incidentSchema.pick({ title: true, text: true }).optional(),
 });
@@ -22,7 +22,7 @@ export const storedSymptomSchema = trackedSymptomSchema
   .extend({ isGrowth: z.boolean().optional() })
   .transform(({ isGrowth, ...symptom }): TrackedSymptom => (isGrowth ? { ...symptom, kind: 'growth' } : symptom));
 
-/** The number of its incident. null: it has none yet. */
+/** The number of the symptom's incident. null: it has none yet. */
 export function incidentNumberOf({ partOf, condition, incidentId }: TrackedSymptom): number | null {
   return partOf ?? (condition === undefined ? incidentId : null);
 }

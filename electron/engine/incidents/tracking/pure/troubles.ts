@@ -23,7 +23,7 @@ type Fleet = Pick<FleetSnapshot, 'clusters' | 'hosts' | 'atUnixMs'>;
 
 interface Sources {
   readonly observedOf: (cluster: ClusterView) => ObservedCluster;
-  /** The same one for a cluster at each moment. */
+  /** Must return the same instance for a cluster on every call. */
   readonly trendOf: (cluster: ClusterView) => ClusterTrend;
   readonly thresholds: IncidentThresholds;
 }
@@ -123,7 +123,7 @@ function paceOf({ commitP99Ms, leader, nodes }: ClusterView, atUnixMs: number): 
   return { atUnixMs, commitP99Ms, isWaiting, servedMsAgo: served.length === 0 ? null : Math.min(...served) };
 }
 
-/** Without those of hosts, of which the console knows more than their nodes do. Crashes come from crash-monitor.ts. */
+/** Omits host problems, about which the console knows more than the nodes. Crashes come from crash-monitor.ts. */
 function troublesOfCluster(observed: ObservedCluster, slowCommits: SlowCommits | null): HealthProblem[] {
   const status = clusterStatusOf({ ...observed, trends: { slowCommits, recurring: [] } });
   const dueAtUnixMs = (status.certificatesExpireAtUnixMs ?? Infinity) - RENEW_CERTIFICATES_BEFORE_MS;
