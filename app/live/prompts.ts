@@ -5,7 +5,7 @@ import { followStream } from './follow.ts';
 
 export const pendingPrompts = createStore<readonly Prompt[]>([]);
 
-/** Keeps `prompts` current. Called once. The engine asks only while a window follows the prompts. */
+/** Keeps `pendingPrompts` current. Called once. The engine asks only while a window follows the prompts. */
 export function watchPrompts(): void {
   followStream({
     open: (client, signal) => client.prompts.watch(undefined, { signal }),

@@ -8,7 +8,7 @@ export const objectionsSchema = z.object({
   /** Why the change is refused. Empty: it is allowed. */
   refusals: z.array(z.string()),
   warnings: z.array(z.string()),
-  /** Those warnings that name what clients or data lose. Missing: none. */
+  /** The warnings that describe a loss for clients or data. Missing: none. */
   losses: z.array(z.string()).optional(),
   /** The change installs an earlier release. The warnings say so too, and the call must accept it. */
   downgrade: downgradeSchema.optional(),

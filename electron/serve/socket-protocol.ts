@@ -4,7 +4,7 @@
  */
 
 export const INTRODUCES_HEADER = 'synod-introduces';
-/** Its value is `command` or `console`. */
+/** Says what opened the engine: `command` or `console`. */
 export const OPENED_BY_HEADER = 'synod-opened-by';
 
 /** HTTP path that returns a new address of the console. */

@@ -20,7 +20,7 @@ export const nodeExitCodes = {
   diskFull: 7,
   /** The log's disk failed a second time soon after the first: left down until someone has checked the disk. */
   diskStoodDown: 8,
-  /** Its state differed from the majority's: a restart rebuilds it. */
+  /** The node's state differed from the majority's: a restart rebuilds it. */
   stateDiverged: 9,
   /**
    * The disk changed a decided entry that a peer needs: starting again rereads the log and repairs it from the peers.
