@@ -1,5 +1,5 @@
 /**
- * The current state of the fleet: the wanted hosts and clusters from the store, with what agents and connections
+ * The current state of the fleet: the desired hosts and clusters from the store, with what agents and connections
  * report. Keeps an agent on every host of the monitored clusters. Once a second it records history and ends what has
  * reached its deadline.
  */
@@ -137,7 +137,7 @@ export class LiveFleet {
     if (isReachable && agents.stateOf(hostId)?.kind === 'lost') this.#attach(hostId);
   }
 
-  /** Starts again on hosts that have refused the login or sudo, so that their state is unknown until they answer. */
+  /** Retries the hosts that refused the login or sudo. Their state is unknown until they answer. */
   logInAgain(): void {
     const { store, hosts, agents } = this.#options;
     for (const { hostId } of store.listHosts()) {
@@ -192,7 +192,7 @@ export class LiveFleet {
     }
   }
 
-  /** Ballots begin again in each generation, so the leaders of the one before must be forgotten. */
+  /** Ballots begin again in each generation, so the previous generation's leaders must be forgotten. */
   #noticeGenerations(): void {
     const { store, leaders, timeline } = this.#options;
     for (const cluster of store.listClusters()) {

@@ -19,11 +19,11 @@ export interface ExecOptions {
   stdin?: string | Uint8Array | Readable | undefined;
   /** Receives stdout, of any size, and is ended with it. The result's `stdout` then has only its beginning. */
   stdoutTo?: Writable | undefined;
-  /** Hears how many bytes of `stdin` have reached the host, if that is a stream or long. */
+  /** Called with the number of `stdin` bytes that have reached the host, if `stdin` is a stream or is long. */
   onArrived?: ((bytes: number) => void) | undefined;
   /** How long the command may go without input, output and use of the CPU. Default: `timeoutsMs.script`. */
   patienceMs?: number | undefined;
-  /** Instead of `patienceMs`, where the time itself is judged: a limit for all of it, including the connection. */
+  /** Replaces `patienceMs` where elapsed time matters: a limit on the total time, including connecting. */
   timeoutMs?: number | undefined;
   /** Names the command in errors, in place of a script of many lines. */
   shownAs?: string | undefined;
@@ -137,7 +137,7 @@ export class CommandRun {
     if (this.#options.timeoutMs === undefined) this.#patience?.progress();
   }
 
-  /** Continues a sentence. Empty unless this is a transfer. */
+  /** Describes a transfer's progress, as the end of a sentence. Empty unless the command is a transfer. */
   #howFar(): string {
     if (this.#sentBytes > 0) return `, after ${formatBytes(this.#sentBytes)} had reached the host`;
     return this.#receivedBytes > 0 ? `, after ${formatBytes(this.#receivedBytes)} had been received from the host` : '';

@@ -9,7 +9,7 @@ import { constants, gzip, zstdCompress } from 'node:zlib';
 export const BLOCK_BYTES = 1 << 20;
 /** A block is forgotten this long after it was made, so that the engine does not hold 40 MB for good. */
 const KEPT_MS = 60_000;
-/** Enough for a whole runtime. A large backup passes through. */
+/** Enough blocks to cache a whole runtime. A large backup is only partly cached at any time. */
 const MAX_KEPT = 128;
 
 /** Programs that a host may have, the best first: zstd takes a third of gzip's time on both sides. */
@@ -32,7 +32,7 @@ export interface BlockSource {
 /** Keyed by the file's digest, the codec and the offset of the block. */
 const blocks = new Map<string, Promise<Buffer>>();
 
-/** `onBlock` hears of each block before it is handed out: where it ends in the file, and its compressed size. */
+/** `onBlock` is called before each block is yielded, with its end offset in the file and its compressed size. */
 export async function* compressedBlocks(
   source: BlockSource,
   codec: Codec,
@@ -61,7 +61,7 @@ export class BlockOffsets {
     this.#ends.push({ fileByte: endByte, sentByte: (this.#ends.at(-1) ?? this.#before).sentByte + sentBytes });
   };
 
-  /** `sentByte` must not fall from call to call. Without blocks, the bytes are those of the file. */
+  /** `sentByte` must not decrease between calls. Without compressed blocks, it is the file offset itself. */
   fileByteAt(sentByte: number): number {
     while (sentByte >= (this.#ends[0]?.sentByte ?? Infinity)) this.#before = this.#ends.shift() ?? this.#before;
     const [before, end] = [this.#before, this.#ends[0]];
@@ -86,7 +86,7 @@ function blockOf(source: BlockSource, codec: Codec, fromByte: number, endByte: n
   return block;
 }
 
-/** For a file that did not arrive as its digest says: it may have changed while it was read. */
+/** Drops the cached blocks of a file that arrived with a wrong digest: it may have changed while it was read. */
 export function forgetBlocks(sha256: string): void {
   for (const key of blocks.keys()) if (key.startsWith(sha256)) blocks.delete(key);
 }

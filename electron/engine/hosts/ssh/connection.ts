@@ -49,7 +49,7 @@ export interface SshPoolOptions {
   keepaliveIntervalMs?: number | undefined;
   /** How long a connection may take to answer after sleep or a change of network. Default: 3,000. */
   probeTimeoutMs?: number | undefined;
-  /** Node executable for questions of the system's ssh. Default: the one of this process. */
+  /** Node executable for questions of the system's ssh. Default: this process's executable. */
   nodePath?: string | undefined;
   /** Random numbers from 0 to 1. Default: Math.random. */
   random?: (() => number) | undefined;

@@ -1,4 +1,4 @@
-/** Tells a silent command that works from one that hangs, by the CPU time of its processes on the host. */
+/** Distinguishes a silent but working command from a hung command, by the CPU time of its processes on the host. */
 import type { Readable } from 'node:stream';
 import { hasOutputMarker, shellPidIn } from './basics/own-output.ts';
 import { type ShellCommand, sh } from './basics/shell-command.ts';
@@ -18,7 +18,7 @@ END {
   printf "%d", sum
 }`;
 
-/** Returns a `measure` for `Patience`. Call it in the turn in which the reading of `stdout` begins. */
+/** Returns a `measure` for the progress timeout. Call it in the same tick in which reading `stdout` begins. */
 export function cpuMeasure(
   stdout: Readable,
   ask: (command: ShellCommand) => Promise<{ stdout: string }>,

@@ -49,7 +49,7 @@ async function dialAllowed(target: SshTarget, options: DialOptions): Promise<Ssh
     const leave = await options.enter();
     return await connectOpenSsh(target, options).finally(leave);
   }
-  // Opened before this host takes its turn, because the jump host needs one as well.
+  // Opened before this host takes a connection slot, because the jump host needs a slot too.
   const stream = target.via === undefined ? undefined : await options.openProxy(target, options.signal);
   let leave = (): void => {};
   try {

@@ -96,7 +96,7 @@ function sudoCommand(
   { password, needsTerminal }: Extract<PrivilegeElevation, { kind: 'sudo' }>,
 ): ShellCommand {
   const inner = fragment(posixShell(command));
-  // -k ignores a recently entered password, so that sudo always reads this one.
+  // -k ignores a recently entered password, so that sudo always reads the password that is sent.
   const whole = password === null ? sh`sudo -n -- ${inner}` : sh`sudo -k -S -p '' -- ${inner}`;
   if (!needsTerminal) return whole;
   return sh`exec 3<&0 4>&1 5>&2; exec script -qec ${`${whole} <&3 >&4 2>&5`} /dev/null </dev/null >/dev/null`;

@@ -42,7 +42,7 @@ export interface UploadRequest {
   compress?: boolean | undefined;
   /** Digest in lower-case hex. Default: computed from the source. Pass it when sending a file to many hosts. */
   sha256?: string | undefined;
-  /** Reports how many bytes the host has. Begins with those of an interrupted upload. */
+  /** Reports how many bytes the host has. The count includes bytes from an interrupted upload. */
   onProgress?: ((progress: { sentBytes: number; totalBytes: number }) => void) | undefined;
   signal?: AbortSignal | undefined;
 }
@@ -180,8 +180,8 @@ async function send(
 }
 
 /**
- * The receiver of an interrupted upload may still be working through what it got. So each writes at its own offset,
- * where both put the same bytes, and either may be the one that renames the file.
+ * The receiver of an interrupted upload may still be writing its buffered data. So each receiver writes at its own
+ * offset: overlapping writes have identical bytes, and either receiver may rename the file.
  */
 function receiveCommand(
   request: UploadRequest,

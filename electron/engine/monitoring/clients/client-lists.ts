@@ -1,4 +1,4 @@
-/** Asks a cluster's nodes who calls them, and adds their lists up. */
+/** Asks a cluster's nodes for their client lists, and merges the lists. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { callCountsIn } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import { totalOf } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
@@ -27,7 +27,7 @@ const PATIENCE_MS = 2000;
 const SCAN_MS = 30_000;
 /** Lists are recorded every five seconds. */
 const LIST_GAP_MS = 20_000;
-/** A node's last minute advances in steps of this length. */
+/** A node's one-minute window advances in steps of this length. */
 const LIST_STEP_MS = 5000;
 const TOO_OLD = 'runs an earlier release, which does not count requests. Apply the plan to upgrade it.';
 

@@ -33,7 +33,7 @@ const POLL_INTERVAL_MS = 1000;
 const TROUBLED_INTERVAL_MS = 5000;
 const HEALING_INTERVAL_MS = 200;
 const ANSWER_WITHIN_MS = 15_000;
-/** A silent host that is not known to hold anything delays a list or a heal for this long. */
+/** How long listing or healing waits for an unresponsive host that has no known faults. */
 const SEARCH_MS = 3000;
 
 interface CommandParts extends Pick<HostContext, 'store' | 'hosts' | 'clock'> {
@@ -47,7 +47,7 @@ export interface TrackedCommandFault {
 
 export class CommandFaults {
   readonly #parts: CommandParts;
-  /** Questions about one fault take turns, so that no late answer replaces a newer one. */
+  /** Requests about one fault are serialized, so that a late reply cannot replace a newer reply. */
   readonly #followed = new Map<string, TrackedCommandFault & { queue: Promise<void> }>();
   readonly #closed = new AbortController();
 
@@ -86,7 +86,7 @@ export class CommandFaults {
     return this.#ask(faultId, faultStatusScript(faultId));
   }
 
-  /** Has the undo run now, and returns the fault as it is afterwards. */
+  /** Runs the undo command now, and returns the fault's resulting state. */
   async heal({ faultId, clusterId, title, command: { undo } }: CommandFaultView, signal: AbortSignal) {
     let view = await this.#ask(faultId, healScript(faultId));
     const hasNoRecord = view?.state === 'unknown' && view.command?.failure?.kind === 'stillHeld';
@@ -101,7 +101,7 @@ export class CommandFaults {
     return view;
   }
 
-  /** Reads the known faults again, and looks for those of other consoles on the hosts that are likely to let us in. */
+  /** Rereads the known faults, and searches for other consoles' faults on hosts where the login is likely to work. */
   async search(): Promise<void> {
     const { store, hosts } = this.#parts;
     const open = store.listHosts().filter(({ hostId, facts, auth }) => {

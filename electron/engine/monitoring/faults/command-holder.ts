@@ -123,7 +123,7 @@ for dir in "$root"/f-*; do [ ! -e "$dir/host" ] || [ "$(cat "$dir/host")" != "$(
 export const clearFaultScript = (faultId: string): ShellCommand =>
   sh`${prelude}\ndir=$root/${faultId}; [ ! -e "$dir/undone" ] || { rm "$dir/about"; rm -r "$dir"; }; rmdir "$root" 2>/dev/null; true`;
 
-/** `code` null: the host could not note it. */
+/** `code` null: the host could not record the exit code. */
 export interface CommandExit {
   readonly code: number | null;
   readonly said: string;
@@ -132,7 +132,7 @@ export interface CommandExit {
 export interface HostCommandFault extends CommandLease {
   /** Negative after the deadline. */
   readonly remainingMs: number;
-  /** `cut`: it still ran when the fault ended. */
+  /** `cut`: the command was still running when the fault ended. */
   readonly run: CommandExit | 'running' | 'cut';
   readonly isUndoing: boolean;
   readonly failedUndo: CommandExit | null;

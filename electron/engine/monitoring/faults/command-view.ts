@@ -33,7 +33,7 @@ export function withFaultState(
   return { ...view, state, command: { ...view.command, failure } };
 }
 
-/** `held` null: the host has no record of it. Only the console that began a fault deletes that, after the undo. */
+/** `held` null: the host has no record of the fault. Only the injecting console deletes the record, after the undo. */
 export function withHostState(
   view: CommandFaultView,
   held: HostCommandFault | null,

@@ -25,9 +25,9 @@ import {
 } from './pure/fault-state.ts';
 
 const SHOWN_AFTER_END_MS = 3_600_000;
-/** As long as the nodes keep every second of a problem. */
+/** Faults stay on record for as long as the nodes keep per-second samples of a problem. */
 const RECORDED_MS = 31 * 24 * 3_600_000;
-/** For each cluster. */
+/** The maximum number of ended faults that are listed for each cluster. */
 const ENDED_SHOWN = 50;
 /** The nodes' times are remembered for this many faults. */
 const TIMED_FAULTS = 200;

@@ -1,4 +1,4 @@
-/** When the console's probes could not reach a client port. No flight record has that, so the fleet file keeps it. */
+/** Records when the console's probes could not reach a client port. Flight records lack this, so the store keeps it. */
 import * as z from 'zod';
 import {
   isProbeFailure,

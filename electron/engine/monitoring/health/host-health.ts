@@ -32,7 +32,7 @@ import { judgeSync, unknownSyncVerdict } from './pure/sync-verdict.ts';
 /** Readings are dropped after this time. That allows for three missed ones. */
 const HARDWARE_FRESH_MS = 35_000;
 const DEVICES_FRESH_MS = 4 * DEVICES_INTERVAL_MS;
-/** A reading that is dated so soon after an answer may have been taken before it. */
+/** A reading timestamped this soon after a node's reply may have been taken before that reply. */
 const OVERTAKEN_MS = 2000;
 const BASELINES = 'driveBaseline';
 const WATCH_INTERVAL_MS = 2000;
@@ -196,7 +196,7 @@ export class HostHealthMonitor {
     return sample && (this.#acceptedSince(nodeId, seenAtUnixMs) ?? sample.host ?? null);
   }
 
-  /** The node's answer, if a reading of that time may have what it has forgotten since. */
+  /** The node's reply to accepting its drives, if a reading from `atUnixMs` may predate that acceptance. */
   #acceptedSince(nodeId: string, atUnixMs: number): HostReport | null {
     const accepted = this.#accepted.get(nodeId);
     return accepted && atUnixMs <= accepted.atUnixMs + OVERTAKEN_MS ? accepted.value : null;

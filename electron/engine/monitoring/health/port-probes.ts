@@ -29,7 +29,7 @@ const POLL_MS = 500;
 const FIRST_PROBE_MS = 300;
 const SETTLE_MS = 8000;
 const SETTLE_STEP_MS = 10;
-/** A line whose round trip takes longer is full, and loses packets. */
+/** A link with a longer round trip than this is saturated, and loses packets. */
 const SOUND_LINE_MS = 500;
 const RELAYED_INTERVAL_MS = 60_000;
 const RELAYED_RETRY_MS = 10_000;
@@ -173,7 +173,7 @@ export class PortProbes {
     }
   }
 
-  /** Silence at a port that has worked counts only if the host answers promptly over SSH. Else line or console are busy. */
+  /** A timeout at a port that has worked counts only if SSH answers promptly. Otherwise the link or console is busy. */
   async #callDirectly(clusterId: string, target: ProbeTarget): ReturnType<typeof probeOverSocket> {
     const { store, agents } = this.#parts;
     const result = await this.#call(clusterId, target);

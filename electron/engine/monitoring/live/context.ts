@@ -1,4 +1,4 @@
-/** The context of code that watches running clusters. Its port only reads. */
+/** The context of code that watches running clusters. Its access to hosts is read-only. */
 
 import type { HostReader } from '../../hosts/port/host-port.ts';
 import type { HostContext } from '../../hosts/registry/context.ts';

@@ -17,5 +17,5 @@ export interface NodePort extends ServicePort {
   readonly leaders: LeaderChanges;
 }
 
-/** Sees the nodes, and cannot call them. */
+/** Can observe the nodes, but cannot call them. */
 export type NodeReader = Omit<NodePort, 'agents'>;

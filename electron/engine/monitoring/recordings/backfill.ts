@@ -1,4 +1,4 @@
-/** Fills a long gap of the history in small pieces, each at the resolution that the history keeps for its age. */
+/** Fills a long gap of the history in small chunks, each at the resolution that the history keeps for its age. */
 import type { NodeRecording } from '../../../contract/causes.ts';
 import { HOUR_MS, type Period } from '../../../contract/period.ts';
 import { clipPeriods, splitPeriod, mergePeriods } from '../../../shared/periods.ts';
@@ -14,10 +14,10 @@ export interface BackfillPeriod extends Period {
 }
 
 const STEPS_PER_PERIOD = 1440;
-/** A sample is stamped a moment after its step has ended. */
+/** A sample is timestamped shortly after its time step has ended. */
 const STAMP_MS = 2000;
 
-/** Pieces are cut at whole hours, because the history computes each of its coarse rows only once. */
+/** Chunks are cut at whole hours, because the history computes each of its coarse rows only once. */
 export function nextBackfillPeriod(gap: Period, nowUnixMs: number): BackfillPeriod {
   const wholeHour = (unixMs: number) => Math.floor(unixMs / HOUR_MS) * HOUR_MS;
   const { stepSeconds, keptSeconds } = [SECONDS_TIER, ...ROLLUP_TIERS].find(

@@ -22,7 +22,7 @@ interface Seen {
 
 /** A shorter pause leaves no gap. */
 const SHORT_PAUSE_MS = 300;
-/** A sample is stamped a moment after its period has ended. */
+/** A sample is timestamped shortly after its period has ended. */
 const STAMP_MS = 20;
 const BLIP_MS = 2000;
 const MAX_RUN_MS = 20_000;
@@ -62,7 +62,7 @@ export function* metricFramesOf(
     for (const { node, sample } of seen) frame.put(node.nodeId, nodeFigures(sample));
     for (const [hostId, recorded] of new Map(seen.map(({ node, sample }) => [node.hostId, sample])))
       frame.put(hostId, readSample(hostMetricSources, 'recorded', recorded));
-    // Busy nodes miss a second now and then, and the one that is left may be cut off.
+    // Busy nodes occasionally miss a sample, and the only node that has a sample may be a partitioned node.
     const isBlip = !isMajority(seen.length, voters.length) && atUnixMs - ledAtUnixMs <= BLIP_MS;
     const figures = clusterFigures(seen, voters, isWhole && !isBlip);
     if (figures.leader) ledAtUnixMs = atUnixMs;

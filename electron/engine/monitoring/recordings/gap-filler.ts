@@ -30,7 +30,7 @@ const RECENT_OPERATIONS = 100;
 const DOUBT_MS = 1500;
 
 const completeSchema = z.record(z.string(), z.number());
-/** A document for each cluster: by node id, the periods before that time that the history still lacks. */
+/** A document for each cluster: by node id, the periods before the `COMPLETE` time that the history still lacks. */
 const BACKLOG = 'historyBacklog';
 const backlogSchema = z.record(z.string(), z.array(recordedPeriodSchema));
 
@@ -53,7 +53,7 @@ export class HistoryGapFiller {
   readonly #watched = new Map<string, { readonly fromUnixMs: number; toUnixMs: number }>();
   readonly #due = new Map<string, { readonly timer: NodeJS.Timeout; readonly sinceMs: number }>();
   readonly #tidying = setInterval(() => this.#tidy(), TIDY_MS).unref();
-  /** One piece at a time, which bounds the memory. */
+  /** Fills one chunk at a time, which bounds memory use. */
   #queue: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
@@ -175,7 +175,7 @@ export class HistoryGapFiller {
     }
   }
 
-  /** `hasGap`: a host that has lately connected has a node with a gap. */
+  /** `hasGap`: a node on a recently connected host has a gap. */
   #noteWatched(clusterId: string): { complete: Record<string, number>; hasGap: boolean } {
     const { store, clock } = this.#parts;
     const known = store.getDocument(COMPLETE, clusterId, completeSchema);

@@ -120,7 +120,7 @@ export function recordingProblemOf(error: unknown, host: string): Advice {
 /** What a peer measured of the node in one sample. */
 interface Report {
   readonly atUnixMs: number;
-  /** When it last heard the node. null: not in this sample. */
+  /** When the peer last heard from the node. null: not in this sample. */
   readonly heardUnixMs: number | null;
 }
 

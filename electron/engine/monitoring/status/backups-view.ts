@@ -1,4 +1,4 @@
-/** What the nodes report of a cluster's scheduled backups, and what becomes of those. Pure. */
+/** What the nodes report of a cluster's scheduled backups, and what happens to the backups. Pure. */
 
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
@@ -45,7 +45,7 @@ function lastBackupOf({ members }: ClusterStatus): Pick<BackupsView, 'lastAtUnix
   if (reports.length === 0) return {};
   const lastAtUnixMs = Math.max(...reports.map((report) => report.lastAtUnixMs ?? 0)) || null;
   const trouble = backupProblemIn(reports);
-  // The nodes that are away may hold all copies.
+  // Unreachable nodes may hold the only copies of a backup.
   if (lastAtUnixMs === null && members.some(({ sample }) => !sample)) return { trouble };
   const [pruned] = reports.flatMap(({ pruning }) => pruning ?? []).sort((a, b) => b.atUnixMs - a.atUnixMs);
   const [fork] = reports.flatMap(({ verification }) => verification?.forkNotice ?? []);

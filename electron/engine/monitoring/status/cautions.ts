@@ -1,4 +1,4 @@
-/** What will hurt later, although nothing is wrong with the nodes now. Pure. */
+/** Conditions that will cause problems later, although the nodes are healthy now. Pure. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { drivesTimerOf } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { Caution } from '../../../contract/diagnoses.ts';
@@ -16,7 +16,7 @@ const effects: Readonly<Record<End, readonly [one: string, many: string]>> = {
   reboot: ['stays down after a reboot', 'stay down after a reboot'],
 };
 
-/** Nodes with the same end and the same way to mend it share one caution. A lab is not meant to last. */
+/** Nodes with the same risk and remedy share one caution. Trial clusters get none, because they are temporary. */
 export function cautionsOf(status: ClusterStatus): Caution[] {
   if (status.cluster.origin === 'lab' || status.cluster.lifecycle === 'destroying') return [];
   return (['logout', 'reboot'] as const).flatMap((end) => {

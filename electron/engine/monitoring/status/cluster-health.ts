@@ -75,7 +75,7 @@ function overloadIn(
   };
 }
 
-/** The findings of which the sentences on clients, quorum and alarms say nothing. */
+/** Describes the findings that the sentences about clients, quorum and alarms do not cover. */
 function describeOthers(findings: readonly HealthFinding[], working: readonly number[]): string[] {
   const others = findings.filter(
     ({ node, alarm, ofClients, condition }) =>

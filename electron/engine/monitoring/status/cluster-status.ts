@@ -35,8 +35,8 @@ export interface ClusterStatus extends ObservedCluster {
   /** Member slots of voters that lead or follow, and vote. Without a leader, those that could. */
   readonly working: readonly number[];
   /**
-   * Member slots of further voters that work, as only their peers can tell. They count for health. They do not count
-   * where an action must be sure of the quorum.
+   * Member slots of additional voters that only their peers report as working. They count for health, but not where an
+   * action must be certain of the quorum.
    */
   readonly vouchedFor: readonly number[];
   /** Member slots of voters that are alive or whose state is unknown. */
@@ -99,7 +99,7 @@ function follows({ sample }: MemberStatus, leader: BelievedLeader): boolean {
   return sample?.believedLeader === leader.memberSlot && sample.leaderBallot === leader.ballot;
 }
 
-/** For a cluster in which no node reaches a quorum: the most nodes that the injected faults leave together. */
+/** When no node reaches a quorum: the largest group of nodes that can communicate despite the injected faults. */
 function largestGroup(voting: readonly MemberStatus[], cut: CutLinks, size: number): number[] {
   const alive = voting.filter(isVotingMember).map(slotOf);
   const { working } = availabilityOf({ alive, cut, size, leader: null });
@@ -166,15 +166,15 @@ export function highestDecidedSlot(members: readonly MemberStatus[]): number | n
 }
 
 /**
- * If the leader has heard a peer within this time, the two are compared by the leader's sample, not by two samples
- * from different moments.
+ * If the leader has heard a peer within this time, the two are compared by the leader's sample, not by two samples from
+ * different times.
  */
 const HEARD_RECENTLY_MS = 500;
 
 /**
- * How many decided slots the member is behind the most advanced one. null: unknown. Hosts are sampled at different
- * moments, and a busy cluster decides thousands of slots a second. So this uses the leader's view of its peers, which
- * is from one moment, if possible. A new leader may itself be behind.
+ * How many decided slots the member is behind the most advanced member. null: unknown. Hosts are sampled at different
+ * times, and a busy cluster decides thousands of slots a second. So this uses the leader's view of its peers, which is
+ * from a single sample, if possible. A new leader may itself be behind.
  */
 export function slotsBehind(member: MemberStatus, status: ClusterStatus): number | null {
   if (member.sample === null) return null;

@@ -1,4 +1,4 @@
-/** The judge's findings as diagnoses: what is wrong, where, and what to do. Nodes with the same trouble share one. Pure. */
+/** Converts health findings to diagnoses: what is wrong, where, and what to do. Equal problems are merged. Pure. */
 import { diagnosisKinds } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { describeCauseBehind, conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
@@ -84,7 +84,7 @@ export function adviceForFinding(
   return advice(text, ...renewal, ...remediesInCluster(cluster, remedies));
 }
 
-/** null: it is not about a member, or a running change has caused it. */
+/** null: the finding is not about a member, or a running change has caused it. */
 function atNode(finding: HealthFinding, status: ClusterStatus): AtNode | null {
   const { condition, node, alarm } = finding;
   const member = memberById(status, node?.nodeId);
@@ -94,7 +94,7 @@ function atNode(finding: HealthFinding, status: ClusterStatus): AtNode | null {
     isCausedByChange(finding, healthVerdictOf(status).situation)
   )
     return null;
-  // A node cannot tell an injected fault from a real one, so its own words would mislead.
+  // A node cannot distinguish an injected fault from a real failure, so its own message would mislead.
   const injected = injectedReason(finding, member, status);
   if (injected !== null) return { condition: 'faultInjected', member, reason: injected, advice: null };
   if (alarm)
@@ -193,7 +193,7 @@ function atCluster(finding: HealthFinding, status: ClusterStatus): Diagnosis {
   return { ...diagnosis(condition, { cause, members, next }), ...(isOutage && { level: 'bad' }) };
 }
 
-/** Waiting does not end these. */
+/** Diagnoses for faults whose undo command failed. These faults do not expire. */
 function ofFailedUndos({ faults, cluster }: ClusterStatus): Diagnosis[] {
   return possiblyActiveFaults(faults).flatMap(({ title, command }) => {
     if (!command?.failure) return [];

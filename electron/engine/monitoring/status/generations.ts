@@ -1,4 +1,4 @@
-/** Nodes of two generations count ballots and configurations apart, so their claims must not be mixed. Pure. */
+/** Each generation numbers its ballots and configurations separately, so their reports must not be mixed. Pure. */
 
 import { generationHasServed } from '../../../../cluster-node/shared/contract/cluster/generation.ts';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
@@ -25,7 +25,7 @@ export function newestServedGeneration(
 ): number {
   const serving = samples.filter((sample) => {
     const own = beginnings.find(({ generation }) => generation === sample.generation);
-    // A node of an earlier release does not say so itself.
+    // Nodes of earlier releases do not report `hasServed`.
     return sample.hasServed ?? (own !== undefined && generationHasServed(sample.decidedUpTo, own.seed));
   });
   return Math.max(
@@ -60,7 +60,7 @@ export function describeLaterGeneration(observed: ObservedCluster): Advice[] {
   return [advice(text, { kind: 'adoptCluster', host })];
 }
 
-/** Follows the name of a former member that another console has given a generation of its own. */
+/** Text to follow the name of a former member on which another console has begun a separate generation. */
 export function describeRivalGeneration(cluster: string): string {
   return `was not stopped: another console has recovered ${cluster} there too, so two clusters may acknowledge writes`;
 }

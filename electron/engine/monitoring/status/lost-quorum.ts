@@ -17,7 +17,7 @@ export function isMissingVoter({ cluster, hosts, vouchedFor }: ClusterStatus, me
   return hosts.get(hostId)?.foundNodeIds?.includes(nodeId) === false;
 }
 
-/** True if an apply cannot start the node, because it brings the node no data. */
+/** True if an apply cannot start the node, because the node's data is missing and an apply does not restore it. */
 export function lacksItsData(status: ClusterStatus, member: MemberStatus): boolean {
   const { moving, sample, service } = member;
   if (moving || unfinishedGeneration(status.cluster) !== null) return false;
@@ -33,12 +33,12 @@ export function hasLostMajority(status: ClusterStatus): boolean {
   const serving = isServing(status);
   if (serving === true || (serving === null && leader !== null)) return false;
   if (cluster.lifecycle === 'provisioning' || cluster.lifecycle === 'destroying') return false;
-  // Its nodes are kept from starting on purpose.
+  // During a restore or recovery, the nodes are deliberately prevented from starting.
   const isFenced = cluster.order !== undefined && unfinishedGeneration(cluster) !== null;
   const alarms = members.flatMap(({ sample }) => sample?.activeAlarms ?? []);
   const isLost = ({ memberSlot, fresh, hostId, service, sample, disabledBy }: MemberStatus) => {
     if (!fresh) return Boolean(hosts.get(hostId)?.failure);
-    // It runs without its data, and the others refuse it.
+    // The node runs without its data, and its peers reject it.
     if (alarms.some((alarm) => alarm.kind === 'peerDisk' && alarm.memberSlot === memberSlot)) return true;
     const isDown = service?.state === 'failed' || (sample === null && service?.exitReason !== undefined);
     return disabledBy.length === 0 && isDown && !isFenced;

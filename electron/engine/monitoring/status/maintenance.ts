@@ -1,4 +1,4 @@
-/** Which node of a cluster is in maintenance. Its host may be down, so any node's word counts. Pure. */
+/** Which node of a cluster is in maintenance. Its host may be down, so any node's report counts. Pure. */
 import { formatDuration, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Caution } from '../../../contract/diagnoses.ts';
 import type { ClusterView } from '../../../contract/model.ts';

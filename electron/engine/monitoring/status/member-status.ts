@@ -27,7 +27,7 @@ export interface MemberStatus extends DesiredMember {
   readonly pausedBy: FaultView | null;
   /** Faults that end its process or keep it from writing its log. */
   readonly disabledBy: readonly FaultView[];
-  /** It does not vote because a write to its disk does not end. `votes` is then false in `sample`. */
+  /** The node does not vote because a disk write hangs. `votes` is then false in `sample`. */
   readonly isDiskHanging: boolean;
 }
 
@@ -39,7 +39,7 @@ export function memberStatus(member: DesiredMember, observed: ObservedCluster, s
   const faults = faultsHeldBy(member.nodeId, observed);
   const disabledBy = faults.filter(({ disables }) => disables !== undefined);
   const pause = faults.find(({ pausesNodes }) => pausesNodes) ?? null;
-  // The last sample may be older than a pause that the host has confirmed. A later one ends the fault in the ledger.
+  // The last sample may be older than a pause that the host has confirmed. A later sample ends the fault in the ledger.
   const isConfirmed = pause?.nodes.some(({ nodeId, state }) => nodeId === member.nodeId && state === 'active');
   const pausedBy = heard === null || isConfirmed ? pause : null;
   const said = pausedBy === null ? heard : null;

@@ -19,7 +19,7 @@ import { adviceOnError } from './system-errors.ts';
 import { describeUnfinishedReseed, unfinishedGeneration, unfinishedReseed } from './unfinished-order.ts';
 import { undoRemedies } from './undo-remedies.ts';
 
-/** These say nothing against the host's power or network. */
+/** These failures do not indicate a problem with the host's power or network. */
 const LOGIN_FAILURES: ReadonlySet<string> = new Set<FailureKind>([
   'authFailed',
   'keyFileUnreadable',
@@ -65,7 +65,7 @@ const saveAndReplace = ({ node }: RefusingNode) =>
 
 function mendDisk(names: RefusingNode, { members }: ClusterStatus): Advice {
   const cause = `The disk of ${names.node} on ${names.host} has lost writes that it had confirmed, or holds an older copy of its data: check the drive's write cache`;
-  // The quorum needs this node for as long as another is out.
+  // The quorum needs this node for as long as another node is unavailable.
   const isNeeded = members.some(({ sample }) => sample?.activeAlarms.some(({ kind }) => kind === 'logDiffers'));
   return isNeeded
     ? advice(`${cause}, and replace this node last.`, runbook('replicas-differ'))
@@ -117,7 +117,7 @@ const afterExit: Readonly<Partial<Record<ExitReason, (names: RefusingNode, statu
   invariantViolated: afterViolation,
 };
 
-/** The names are those of the member that the alarm is about. */
+/** Advice by kind of alarm. Each function receives the names of the member that the alarm is about. */
 const underAlarm: Readonly<Partial<Record<AlarmKind, (names: RefusingNode, status: ClusterStatus) => Advice>>> = {
   // This must not use the verdict, which itself asks for next steps.
   memoryShort: ({ cluster }, { evidence: nodes, cluster: stored }) => {
@@ -144,7 +144,7 @@ export function adviceWhileDown(
   exit: ExitReason | undefined,
 ): Advice | null {
   const names = namesOf(status, member);
-  // It refuses its data while they are renamed, but nothing is lost.
+  // The node refuses to start while its data folder is renamed for a move, but nothing is lost.
   if (member.moving)
     return advice(`Apply the plan, which starts ${names.node} from the directory that has its complete data.`, {
       kind: 'applyPlan',
@@ -156,7 +156,7 @@ export function adviceWhileDown(
     (exit && afterExit[exit]?.(names, status)) ??
     (exit && LASTING_EXITS.has(exit) ? fromCatalog(causeOfExit({ exitReason: exit }), names) : null);
   if (exit !== 'dataRefused' && exit !== 'superseded' && ofExit !== null) return ofExit;
-  // Continuing brings the node its data, and abandoning takes its fence away.
+  // Resuming gives the node its data, and abandoning removes its fence.
   const isAbandoned = unfinishedReseed(status.cluster)?.stage === 'abandoned' && exit === 'superseded';
   return (isAbandoned ? describeUnfinishedReseed : unfinishedGeneration)(status.cluster) ?? ofExit;
 }
@@ -168,7 +168,7 @@ function namesOf(status: ClusterStatus, { name, hostId }: MemberStatus): Refusin
 /** In the order in which to try them. Empty: no cause is known. */
 export function nextStepsOf(status: ClusterStatus): Advice[] {
   const { cluster, certificatesExpireAtUnixMs, nowUnixMs } = status;
-  // Its nodes are stopped and emptied on purpose, and no repair brings them back.
+  // The nodes of a cluster that is being destroyed are stopped and wiped deliberately, so no repair applies.
   if (cluster.lifecycle === 'destroying') return [];
   const undone = undoRemedies(status).map((remedy) =>
     advice(remedy.kind === 'startNode' ? `Start ${remedy.node}.` : 'Heal the injected faults.', remedy),
@@ -244,7 +244,7 @@ export function adviceWhileUnreported(status: ClusterStatus, member: MemberStatu
   const names = namesOf(status, member);
   const showHost: Remedy = { kind: 'showHost', ...names };
   const failure = status.hosts.get(member.hostId)?.failure;
-  // A host's failure knows no cluster.
+  // Adds the cluster to the remedies, because a host's failure does not name a cluster.
   const named = (remedy: Remedy) => (remedy.kind === 'applyPlan' ? { ...remedy, cluster: names.cluster } : remedy);
   if (failure && (isBlockingFailure(failure) || LOGIN_FAILURES.has(failure.kind)))
     return advice(failure.nextStep, ...(failure.remedies ?? []).map(named), showHost);

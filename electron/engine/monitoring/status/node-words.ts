@@ -45,7 +45,7 @@ function margin(status: ClusterStatus): string {
   if (working.length === 0) return `None of the ${voters.length} nodes works, ${need}.`;
   const verb = working.length === 1 ? 'works' : 'work';
   const voting = members.filter((member) => member.standing === 'voter' && isVotingMember(member));
-  // Several groups may be equally large, so none of them is the one that works.
+  // Several groups may be equally large, so no single group can be called the working group.
   if (spare < 0 && leader === null && voting.length > working.length)
     return `${working.length === 1 ? 'No two' : `At most ${working.length}`} ${nodes} work together, ${need}.`;
   if (spare < 0) return `Only ${working.length} ${nodes} ${verb}, ${need}.`;
@@ -232,7 +232,7 @@ function reasonOfMinority(member: MemberStatus, status: ClusterStatus): ReasonPh
     : { one: 'is waiting for a quorum', many: 'are waiting for a quorum' };
 }
 
-/** True if an injected fault cuts it off from another member. */
+/** True if an injected fault cuts the member off from another member. */
 export function isCutByFault(member: MemberStatus, status: ClusterStatus): boolean {
   const self = member.memberSlot;
   return status.members.some(

@@ -1,7 +1,7 @@
 /**
- * The wanted state of a cluster and all observations of it at one moment. This is the only input of this folder:
- * health, views and consequences are pure functions of it. Observations older than `MAX_OBSERVATION_AGE_MS` do not count as
- * current, so that state is unknown.
+ * The desired state of a cluster and all observations of it at one point in time. This is the only input of this
+ * folder: health, views and consequences are pure functions of it. Observations older than `MAX_OBSERVATION_AGE_MS` do
+ * not count as current, so that state is unknown.
  */
 import type { NodeSample, ServiceState } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import type { ConsoleProbePath } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
@@ -25,7 +25,7 @@ type Named = Pick<StoredMember, 'nodeId' | 'memberSlot' | 'name' | 'hostId' | 'p
 
 /** The desired state of a member. A `StoredMember` fits. */
 export interface DesiredMember extends NodeAddresses, Named, Pick<StoredMember, 'former' | 'isAbandoned'> {
-  /** null or missing: the place's own folder. */
+  /** null or missing: the installation mode's default folder. */
   readonly dataFolder?: string | null | undefined;
   /** Its data is being moved to another folder. */
   readonly moving?: { readonly to: string | null } | null;
@@ -70,7 +70,7 @@ export interface NodeObservation {
   readonly observedAtUnixMs: number;
   /** Computed from two samples of the same process. null: unknown. */
   readonly writesPerSecond: number | null;
-  /** Likewise. Missing: unknown. */
+  /** Computed like `writesPerSecond`. Omitted if unknown. */
   readonly clientRates?: ClientRates;
   /** See `DISK_HANGS_AFTER_MS`. Missing without a sample. */
   readonly isDiskHanging?: boolean;
@@ -83,7 +83,7 @@ export interface HostConnection extends Labelled {
   readonly name: string;
   /** true: the agent on this host is connected. */
   readonly agentConnected: boolean;
-  /** It has let this console in, and its agent is starting or has sent no sample yet. */
+  /** The SSH login succeeded, and the host's agent is starting or has sent no sample yet. */
   readonly isAgentStarting?: boolean;
   /** Why the agent is not connected, if known. */
   readonly failure?: Failure | null;
@@ -95,12 +95,12 @@ export interface HostConnection extends Labelled {
 
 export type FleetHost = HostNetwork & Pick<StoredHost, 'hostId' | 'name' | 'address' | 'port'>;
 
-/** What the open incidents know that one moment does not show. */
+/** Trends from the open incidents that a single observation does not show. */
 export type IncidentTrends = Required<Pick<HealthEvidence, 'slowCommits' | 'recurring'>>;
 
 /** What the hosts show of the work of other consoles. */
 export interface OtherConsoles {
-  /** Why this console cannot take the record on the hosts. */
+  /** Why this console cannot import the record on the hosts. */
   readonly behind?: Failure | undefined;
   /** The operation for which another console holds the lock. */
   readonly runningElsewhere?: { readonly title: string; readonly who: string } | undefined;
@@ -135,7 +135,7 @@ export interface ObservedCluster extends OtherConsoles {
   readonly storedChanges?: readonly UnfinishedChange[];
   /** When a restore rehearsal of this console found damaged or missing files. */
   readonly backupDamageFoundAtUnixMs?: number | undefined;
-  /** This console has lately stood still. */
+  /** This console's own process has recently stalled. */
   readonly isConsoleSlow?: boolean;
   readonly trends?: IncidentTrends | undefined;
   /** This console is creating the cluster. */

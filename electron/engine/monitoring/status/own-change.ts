@@ -1,4 +1,4 @@
-/** What Synod itself is doing to a cluster, or has left undone. The most pressing thing counts. */
+/** The change that Synod is making to a cluster, or has left unfinished. Reports the most urgent change. */
 import type { ManagedChange } from '../../../../cluster-node/shared/judgement/evidence.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
 import { type ClusterStatus, hostNameOf } from './cluster-status.ts';

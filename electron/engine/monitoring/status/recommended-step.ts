@@ -1,4 +1,4 @@
-/** What to do first. Without a quorum, that is the least that brings it back. Pure. */
+/** The first step to take. Without a quorum, it is the least disruptive action that restores the quorum. Pure. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { mainCauseOf } from '../../../../cluster-node/shared/judgement/headline.ts';
 import { healthConditions } from '../../../../cluster-node/shared/judgement/judge.ts';
@@ -37,7 +37,7 @@ const COMBINATIONS: readonly (readonly Cure[])[] = [
 /** undefined: there is nothing to do. */
 export function recommendedStepOf(status: ClusterStatus, diagnoses: readonly Diagnosis[]): ClusterView['wayOut'] {
   const change = managedChangeOf(status);
-  // A node that was still joining is for the change to start.
+  // A node that was still joining must be started by its membership change.
   const isJoining = (id: string) =>
     status.members.some(({ nodeId, standing }) => nodeId === id && standing !== 'voter');
   const isOnlyJoiners = diagnoses.every(({ nodeIds }) => nodeIds.length > 0 && nodeIds.every(isJoining));

@@ -7,7 +7,7 @@ import type { ClusterStatus } from './cluster-status.ts';
 import { quorumConnected } from './links.ts';
 
 export interface LabelledVoter extends Labelled {
-  /** Its host's. */
+  /** The name of the voter's host. */
   readonly name: string;
   /** null: unknown. */
   readonly works: boolean | null;
@@ -83,7 +83,7 @@ export function currentDomainTolerance(
   return isQuorum(voters.filter(({ works }) => works)) ? domainToleranceOf(voters, isQuorum) : [];
 }
 
-/** As warnings. `when` begins each, such as "Afterwards". */
+/** Formats the results as warnings. `when` is each warning's opening, such as "Afterwards". */
 export function domainLossWarnings(survival: readonly DomainTolerance[], when?: string): string[] {
   const risks = survival.filter((one) => !survivesAnyDomainLoss(one)).map(({ text }) => text);
   return when === undefined ? risks : risks.map((text) => `${when} ${text.charAt(0).toLowerCase()}${text.slice(1)}`);

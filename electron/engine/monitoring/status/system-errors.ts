@@ -1,4 +1,6 @@
-/** Words and advice for the system's errors that an operator mends on the host. Status and explanations share them. Pure. */
+/**
+ * Messages and advice for system errors that an operator fixes on the host. Shared by status and post-mortems. Pure.
+ */
 import { type ErrorDetails, errorKindOf } from '../../../../cluster-node/shared/contract/common/error-kinds.ts';
 import { type SystemError, describeSystemError } from '../../../../cluster-node/shared/contract/common/system-error.ts';
 import { SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';

@@ -4,7 +4,7 @@ import { type ClusterStatus, nodeConditionOf } from './cluster-status.ts';
 import { possiblyActiveFaults } from './observed-cluster.ts';
 import { unfinishedGeneration } from './unfinished-order.ts';
 
-/** A node that a fault keeps down gets no start, because healing starts it. Nor does one whose data are half replaced. */
+/** No start is offered for a node that a fault keeps down (healing starts it), or whose data is partly replaced. */
 export function undoRemedies({ members, leader, cluster: wanted, faults }: ClusterStatus): Remedy[] {
   const cluster = wanted.name;
   const starts = (unfinishedGeneration(wanted) === null ? members : [])

@@ -1,6 +1,6 @@
 /**
- * Restores and recoveries that did not finish. Each keeps its order: only the same command continues it,
- * and until it is finished or abandoned, other changes are refused. Pure.
+ * Restores and recoveries that did not finish. Each keeps its request: only the same command continues it, and until it
+ * is finished or abandoned, other changes are refused. Pure.
  */
 import type { Remedy } from '../../../contract/remedies.ts';
 import type { ReseedCommand } from '../../../contract/reseed-command.ts';
@@ -11,9 +11,9 @@ import type { DesiredCluster } from './observed-cluster.ts';
 type Cluster = Pick<DesiredCluster, 'name' | 'lifecycle' | 'generation' | 'beginnings' | 'order' | 'wasProvisioned'>;
 
 /**
- * `stopping`: nodes may be stopped and fenced, and no data was touched. `begun`: the new generation is the desired state.
- * `served`: it may have acknowledged writes, so there is no way back. `abandoning`: the old data is being put back.
- * `abandoned`: that is done, except on hosts that did not answer.
+ * `stopping`: nodes may be stopped and fenced, and no data was touched. `begun`: the new generation is the desired
+ * state. `served`: it may have acknowledged writes, so it cannot be abandoned. `abandoning`: the old data is being put
+ * back. `abandoned`: that is done, except on hosts that did not answer.
  */
 export type ReseedStage = 'stopping' | 'begun' | 'served' | 'abandoning' | 'abandoned';
 
@@ -21,7 +21,7 @@ export interface UnfinishedReseed {
   readonly kind: ReseedCommand['kind'];
   readonly stage: ReseedStage;
   readonly sinceUnixMs: number;
-  /** null: an earlier release began it, and stored no order. */
+  /** null: an earlier release began the restore or recovery, and stored no request. */
   readonly command: ReseedCommand | null;
 }
 
@@ -34,7 +34,7 @@ export function unfinishedReseed(cluster: Cluster): UnfinishedReseed | null {
   return { kind: command.kind, stage: abandon ?? begun, sinceUnixMs: order.generation.startedAtUnixMs, command };
 }
 
-/** It stored no order, and no `takenBackTo`. Its restore stays unfinished after the nodes were seen to serve. */
+/** Earlier releases stored no request and no `takenBackTo`. Their restores stay unfinished even after serving. */
 function leftByEarlierRelease({ lifecycle, wasProvisioned, generation, beginnings }: Cluster): UnfinishedReseed | null {
   const last = beginnings?.at(-1);
   if (last === undefined) return null;
@@ -45,14 +45,14 @@ function leftByEarlierRelease({ lifecycle, wasProvisioned, generation, beginning
   return isCutOff && isEarlierRestore ? { ...found, stage: 'served' } : null;
 }
 
-/** Samples show that the present generation has served a moment before the store has that. */
+/** Samples show that the current generation has served shortly before the store records it. */
 export function isSeenToServe({ cluster, members }: ClusterStatus): boolean {
   return members.some(
     ({ sample }) => sample?.hasServed && (sample.generation ?? Infinity) >= (cluster.generation?.number ?? 1),
   );
 }
 
-/** True while the present generation is not known to have served. It then supersedes nobody. */
+/** True while the present generation is not known to have served. Until then, it supersedes no generation. */
 export function isUnprovenGeneration({ beginnings }: Pick<Cluster, 'beginnings'>): boolean {
   return beginnings?.at(-1)?.hasServed === false;
 }
@@ -63,7 +63,7 @@ const words: Readonly<Record<ReseedCommand['kind'], readonly [what: string, effe
   recover: ['A recovery', 'starts the remaining nodes with the recovered data'],
 };
 
-/** The state of an unfinished restore or recovery, with the ways on. null: there is none, or it still runs. */
+/** The state of an unfinished restore or recovery, with its remedies. null: there is none, or it still runs. */
 export function describeUnfinishedReseed(cluster: Cluster): Advice | null {
   const found = unfinishedReseed(cluster);
   if (found === null || cluster.lifecycle === 'provisioning' || cluster.lifecycle === 'destroying') return null;
@@ -73,7 +73,7 @@ export function describeUnfinishedReseed(cluster: Cluster): Advice | null {
   const remedy = (to: Remedy['kind']) => ({ kind: to, cluster: cluster.name });
   const [abandon, apply] = [remedy('abandonChange'), remedy('applyPlan')];
   const left = `${ofTime} did not finish`;
-  // Only the recovery itself looks whether the lost majority is back.
+  // Only the recovery itself checks whether the lost majority is back.
   if (command === null && kind === 'recover')
     return advice(`${left}. Continue the recovery, which ${effect}.`, remedy('recoverCluster'));
   if (command === null && stage === 'served')
@@ -113,7 +113,7 @@ export function unfinishedGeneration(cluster: Cluster): Advice | null {
   return stage === 'served' || stage === 'abandoned' ? null : describeUnfinishedReseed(cluster);
 }
 
-/** An abandoned order has not put these nodes' data back. It is then their present data that lies set aside. */
+/** The nodes whose data an abandoned restore or recovery has not put back. Their current data is still set aside. */
 export function waitingForAbandon({ order }: Pick<Cluster, 'order'>): string[] {
   return order?.abandon === undefined ? [] : order.fenced.map(({ nodeId }) => nodeId);
 }

@@ -1,4 +1,4 @@
-/** The changes of a cluster that were begun and not finished, each with the ways to continue and to abandon it. Pure. */
+/** The changes of a cluster that were begun and not finished, each with advice on resuming and abandoning it. Pure. */
 
 import type { Operation } from '../../../contract/model.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
@@ -50,15 +50,15 @@ export interface UnfinishedWork {
   /** For the headline. */
   readonly clause: string;
   readonly advice: Advice;
-  /** What the runner has of it. Missing: another console or an earlier release began it. */
+  /** The runner's stored state of the change. Omitted if another console or an earlier release began it. */
   readonly stored?: UnfinishedChange | undefined;
-  /** The status does not list it, because another one comes first, or nothing of it has begun. */
+  /** The status omits this change, because another change comes first or none of its steps has begun. */
   readonly isHidden?: boolean;
-  /** The changes that it refuses. */
+  /** The kinds of changes that this unfinished change blocks. */
   readonly blocks?: 'all' | 'allButApply' | false;
-  /** What abandoning it does. Missing: nothing. */
+  /** What abandoning the change does. Default: nothing. */
   readonly ifAbandoned?: string | undefined;
-  /** Why it cannot be abandoned. */
+  /** Why the change cannot be abandoned. */
   readonly stays?: readonly Advice[];
   /** The node that is joining. */
   readonly nodeId?: string;
@@ -72,7 +72,7 @@ const storedAs = ({ storedChanges = [] }: ClusterStatus, kind: Operation['kind']
 
 const abandon = ({ cluster }: ClusterStatus): Remedy => ({ kind: 'abandonChange', cluster: cluster.name });
 
-/** The most pressing first. The status, its remedies, the runner's conflicts and `abandon` all ask this. */
+/** Most urgent first. The status, its remedies, the runner's conflict checks and `abandon` all use this list. */
 export function unfinishedWorkOf(status: ClusterStatus): UnfinishedWork[] {
   const behind = all('behind', 'this console is behind', describeBehind(status));
   const open: UnfinishedWork[] = [
@@ -115,7 +115,7 @@ export function blockingOrderAdvice(status: ClusterStatus, kind?: Operation['kin
   return unfinishedWorkOf(status).find(isBlocking)?.advice ?? null;
 }
 
-/** Like `blockingOrderAdvice`, for changes that a destruction does not refuse, or that judge it themselves. */
+/** Like `blockingOrderAdvice`, for changes that are allowed during a destruction, or check for it themselves. */
 export const blockingReseedAdvice = (status: ClusterStatus): Advice | null =>
   status.cluster.lifecycle === 'destroying' ? null : blockingOrderAdvice(status);
 
@@ -135,7 +135,7 @@ function destruction(status: ClusterStatus): UnfinishedWork {
   const { members, voters, working } = status;
   const { name: cluster, beforeDestroy } = status.cluster;
   const destroy = { kind: 'destroyCluster', cluster } as const;
-  // A destruction by an earlier release or another console left no note, but nodes that all work have their data.
+  // A destruction by an earlier release or another console left no marker, but if all nodes work, the data is intact.
   const isWhole = voters.length > 0 && working.length === voters.length && members.length >= voters.length;
   const stored = storedAs(status, 'clusterDestroy');
   const found = { kind: 'destruction', clause: 'its destruction did not finish', blocks: 'all', stored } as const;
@@ -163,7 +163,7 @@ function reseed(status: ClusterStatus): UnfinishedWork[] {
   const clause = `${RESEEDS[kind]} did not finish`;
   const isBlocking = unfinishedGeneration(cluster) !== null;
   if (command === null) {
-    // Its arguments are unknown, so an apply continues a restore.
+    // The original command's arguments are unknown, so an apply resumes a restore.
     const blocks = isBlocking && (kind === 'recover' ? 'all' : 'allButApply');
     const stays = ['An earlier release started this change, so it can only be finished and then undone.', said];
     return [{ kind: 'reseed', clause, advice: said, blocks, stays }];
@@ -201,7 +201,7 @@ function apply(status: ClusterStatus): UnfinishedWork[] {
     stored?.order?.kind === 'abandonChange'
       ? ['last change was abandoned', 'Apply the plan to make all hosts consistent again.']
       : ['last change did not finish', 'Apply the plan to continue.'];
-  // An apply would fail again on what is pending or half there, and refuses a host that was emptied.
+  // An apply would fail again on pending or partly installed changes, and it refuses a wiped host.
   const giveUp = lastApplied !== undefined || joiningOf(status).length > 0 ? [abandon(status)] : [];
   const missing = status.members.find((member) => isMissingVoter(status, member));
   const next = missing
@@ -267,7 +267,7 @@ function certificates(status: ClusterStatus): UnfinishedWork[] {
     ifAbandoned: keys?.ifAbandoned && afterKeys[keys.ifAbandoned],
     stays: why ? [why, ...texts] : [],
   };
-  // The replacement comes after the nodes that an earlier one has left out.
+  // The advice for the rotation follows the advice for nodes that an earlier rotation skipped.
   return all('certificates', 'a certificate change is unfinished', texts).map((one, at) =>
     at === texts.length - 1 ? { ...one, ...ofReplacement } : one,
   );
@@ -290,7 +290,7 @@ function unfinishedMembers(status: ClusterStatus): UnfinishedWork[] {
   const on = (member: DesiredMember) => `${member.name} on ${hostNameOf(status, member)}`;
   const folderOf = ({ dataFolder }: DesiredMember) => (dataFolder ? { folder: dataFolder } : {});
   const storedFor = (member: DesiredMember) => storedAs(status, 'membersChange', hostNameOf(status, member));
-  // Only the stored order tells a replacement on another host from an addition.
+  // Only the stored request distinguishes a replacement on another host from an addition.
   const replacedBy = (member: DesiredMember) => {
     const { kind, node } = storedFor(member)?.order ?? {};
     return [...members, ...leaving].find(({ name, hostId }) =>
@@ -334,7 +334,7 @@ function unfinishedMembers(status: ClusterStatus): UnfinishedWork[] {
         isHidden,
         nodeId: member.nodeId,
         ifAbandoned: `${member.name}, which does not vote, will be removed with its data.`,
-        // Giving up a node that has become a voter unseen could take the quorum for good.
+        // Abandoning a node that has become a voter unnoticed could lose the quorum permanently.
         stays: isServing(status)
           ? []
           : ['A quorum is needed to determine whether the new node is already a voter.', ...nextStepsOf(status)],

@@ -15,7 +15,7 @@ function unmanagedSlots(status: ClusterStatus): number[] | null {
     .sort((a, b) => a - b);
 }
 
-/** True if the cluster's record names other such members than the nodes do. */
+/** True if the cluster's record and its nodes disagree about the unmanaged members. */
 export function hasUnrecordedMembers(status: ClusterStatus): boolean {
   const slots = unmanagedSlots(status);
   const recorded = status.cluster.unmanaged ?? [];

@@ -29,7 +29,7 @@ function evidenceOf(status: ClusterStatus): HealthEvidence {
     nodes: status.evidence,
     certificatesExpireAtUnixMs: status.certificatesExpireAtUnixMs,
     backupTrouble: backupAlertIn(members.flatMap(({ sample }) => sample?.backups ?? [])),
-    // The probes of a slow console time out by themselves.
+    // A slow console's probes time out even if the nodes are healthy.
     consolePaths: consoleProbes.filter(
       ({ state }) => !isConsoleSlow || (state !== 'dropped' && state !== 'unanswered'),
     ),

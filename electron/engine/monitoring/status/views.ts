@@ -276,7 +276,7 @@ function largest(figures: readonly (number | null)[]): number | null {
   return known.length === 0 ? null : Math.max(...known);
 }
 
-/** Without the recovery, which `hasLostMajority` offers. */
+/** Excludes recovery, which is offered separately when `hasLostMajority` is true. */
 function repairsOf(status: ClusterStatus) {
   return remediesOf(nextStepsOf(status)).remedies?.filter(({ kind }) => kind !== 'recoverCluster');
 }

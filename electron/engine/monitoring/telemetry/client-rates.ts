@@ -22,7 +22,7 @@ export function clientRatesOf(now: Counted, spanMs: number, before?: Counted): C
   };
 }
 
-/** Adds up the running nodes. Unknown if the rates of one are, because a part would look like a drop. */
+/** Sums the running nodes' rates. Unknown if any node's rates are, because a partial sum would look like a drop. */
 export function clusterRatesOf(nodes: readonly (ClientRates | null)[]) {
   const known = nodes.flatMap((rates) => rates ?? []);
   const sum = (name: keyof ClientRates) =>

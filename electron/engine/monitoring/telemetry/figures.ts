@@ -17,7 +17,7 @@ export const MAX_SAMPLE_AGE_MS = 2000;
 /** Maximum number of disks per host that have a history. */
 const MAX_DISKS = 8;
 
-/** All observations at one moment. */
+/** All observations at one point in time. */
 export interface FleetObservations {
   readonly observedClusters: readonly ObservedCluster[];
   readonly hosts: ReadonlyMap<string, HostObservation>;

@@ -7,7 +7,7 @@ import type { AgentPool } from '../../hosts/agents/agents.ts';
 import type { ObservationStore } from './observations.ts';
 
 const PAUSE_MS = 120;
-/** A wait that outlasts these is a long one, and samples are enough for it. */
+/** After this many polls the wait is a long one, for which the regular samples are frequent enough. */
 const MAX_GLANCES = 16;
 
 interface GlanceParts {

@@ -39,7 +39,7 @@ export async function historyCatalogue(parts: HistoryParts): Promise<HistoryCata
   const filed = (await history.store?.facts().catch(() => null))?.subjects ?? [];
   const clusterIds = parts.store.listClusters().map(({ clusterId }) => clusterId);
   const members = clusterIds.flatMap((clusterId) => membershipsOf(parts, clusterId));
-  // Their history may still be only in the flight records.
+  // These subjects' history may still be only in the flight records.
   const recorded = [...clusterIds, ...members.flatMap(({ nodeId, hostId }) => [nodeId, hostId])];
   const subjects = [...new Set([...filed, ...recorded, ...history.rings.subjects()])].sort();
   return {
@@ -84,7 +84,7 @@ function askPrometheus(parts: HistoryParts, question: HistoryQuery): Promise<His
   );
 }
 
-/** Yields OpenMetrics text in pieces. */
+/** Yields OpenMetrics text in chunks. */
 export async function* exportHistory(parts: HistoryParts, period: Period): AsyncGenerator<string, void, void> {
   const { history, clock } = parts;
   const { subjects } = await historyCatalogue(parts);
@@ -112,7 +112,7 @@ export async function historyStatus(parts: HistoryParts, path: string): Promise<
   };
 }
 
-/** A subject's name, or its id if the name is forgotten. A former node or host also has its tenure. */
+/** A subject's name, or its id if the name is forgotten. A former node or host also gets its membership period. */
 function describe({ store }: HistoryParts, subject: string, members: readonly MembershipPeriod[]) {
   const [id = '', ...mount] = subject.split(':');
   const named = (name: string) => ({ name: [name, ...mount].join(':') });

@@ -1,7 +1,7 @@
 /**
  * Records history. Once a second, on the whole second of the engine's clock, it writes the latest observation of each
  * host and node to memory, and to the history file if there is one. Observations may be two sample intervals old,
- * because each host sends its samples at different moments. With one interval, small delays would leave gaps. Older
+ * because each host sends its samples at different times. With one interval, small delays would leave gaps. Older
  * observations are a gap, until a late sample or a flight record fills it.
  */
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
@@ -16,7 +16,7 @@ import type { HistoryStore } from './store/history-store.ts';
 export const HISTORY_SECONDS = 3600;
 /** Gaps are filled in chunks of about this many frames, so that current samples can be written in between. */
 const FILLED_AT_ONCE = 300;
-/** Late samples are added at most this often, because each time the charts get their whole period again. */
+/** Late samples are added at most this often, because each addition resends the charts' whole period. */
 const LATE_FILL_MS = 2500;
 
 export class MetricHistory {
@@ -46,7 +46,7 @@ export class MetricHistory {
     this.fill(this.#lateFrames.splice(0).sort((a, b) => a.atUnixMs - b.atUnixMs)).catch(() => {});
   }
 
-  /** Keeps a sample whose second has been recorded without it. `observations` must have taken it. */
+  /** Keeps a sample that arrived after its second was recorded. `observations` must already have processed it. */
   takeIfLate(received: ReceivedSample, observations: Pick<ObservationStore, 'node'>): void {
     if (received.atUnixMs < (this.rings.headUnixMs ?? 0) - MAX_SAMPLE_AGE_MS / 2)
       this.#lateFrames.push(metricFrameOfSample(received, observations));

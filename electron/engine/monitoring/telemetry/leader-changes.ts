@@ -11,13 +11,13 @@ export interface LeaderChange {
   readonly clusterId: string;
   readonly memberSlot: number;
   readonly ballot: number;
-  /** When it began to lead, on the engine's clock. */
+  /** When the node began to lead, on the engine's clock. */
   readonly atUnixMs: number;
   /** Milliseconds without a leader before that. null: unknown. */
   readonly gapMs: number | null;
   /** The engine itself ended the previous leader, so this is exactly how long writes were stopped. */
   readonly gapIsCertain: boolean;
-  /** The leader itself reported it, so there will be no better time. */
+  /** The leader itself reported the change, so no more accurate time will arrive. */
   readonly isByLeader: boolean;
 }
 
@@ -25,7 +25,7 @@ interface Reign {
   readonly memberSlot: number;
   readonly ballot: number;
   readonly atUnixMs: number;
-  /** The leader itself reported it. Other nodes notice it later. */
+  /** The leader itself reported the change. Other nodes notice it later. */
   readonly byLeader: boolean;
   readonly heardAtUnixMs: number;
 }
@@ -115,7 +115,7 @@ export class LeaderChanges {
     return reigns.map((reign, at) => {
       const before = reigns[at - 1];
       const end = endOf(before, reign, cluster.ends);
-      // A node that leads again just after a pause reports that pause with its next end too.
+      // A node that leads again right after a pause reports the same pause again when it next steps down.
       const endUnixMs = end && Math.max(end.atUnixMs, before?.atUnixMs ?? 0);
       return {
         clusterId,

@@ -1,4 +1,7 @@
-/** Keeps what charts name on their time axis: the operations of all consoles, and upgrades, reboots and new data, whoever made them. */
+/**
+ * Stores the marks on charts' time axes: all consoles' operations, and upgrades, reboots and data replacements, whoever
+ * made them.
+ */
 import * as z from 'zod';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { describeAuthor } from '../../../contract/authors.ts';

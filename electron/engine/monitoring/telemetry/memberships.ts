@@ -69,7 +69,7 @@ function save({ store }: Parts, clusterId: string, memberships: MembershipPeriod
 function inTimeline({ store }: Parts, clusterId: string): MembershipPeriod[] {
   const events = store.listEvents({ clusterId, beforeEventId: null, limit: MAX_SEARCHED_EVENTS });
   return [...Map.groupBy(events, ({ nodeId }) => nodeId)].flatMap(([nodeId, own]) => {
-    // Its oldest event is its start. Later ones may have a peer as their subject.
+    // A node's oldest event is its own start. Later events may have a peer as their subject.
     const { subject: name, hostId } = own.findLast((one) => one.hostId && /^node-\d+$/.test(one.subject)) ?? {};
     if (!nodeId || !name || !hostId) return [];
     const times = own.map(({ atUnixMs }) => atUnixMs);
@@ -85,7 +85,9 @@ function inTimeline({ store }: Parts, clusterId: string): MembershipPeriod[] {
   });
 }
 
-/** The records of a period's members: none of a node that joined later, and an unreadable one for each that has left since. */
+/**
+ * The flight records of a period's members. Omits nodes that joined later; nodes that have since left are unreadable.
+ */
 export function recordsOfPeriod(
   parts: Parts,
   period: ClusterPeriod,

@@ -1,4 +1,4 @@
-/** The last observation of each host and node, and a way to wait for a certain one. */
+/** The last observation of each host and node, and waits for an expected observation. */
 import { ProgressTimeout } from '../../../../cluster-node/shared/basics/progress-timeout.ts';
 import type {
   BriefNodeSample,
@@ -58,7 +58,7 @@ export class ObservationStore {
     for (const { service, node, isMute } of sample.nodes) {
       // The sample is older than the answer to a call.
       if (atUnixMs <= (this.#answeredAtUnixMs.get(service.nodeId) ?? 0)) continue;
-      // A command that has just started has never heard the node that is frozen.
+      // A command that has just started has never had a reply from a frozen node.
       const { answeredPid = isMute ? service.pid : null } = this.#nodes.get(service.nodeId) ?? {};
       this.#nodes.set(service.nodeId, {
         service,
@@ -200,7 +200,7 @@ export function diskWaitOf(before: DiskWait | null, sample: NodeSample, atUnixMs
   const sinceUnixMs = goesOn ? last.sinceUnixMs : isWaiting ? atUnixMs : null;
   // Nodes of earlier releases do not report how long a write has been pending.
   const pendingMs = sample.writePendingMs ?? atUnixMs - (sinceUnixMs ?? atUnixMs);
-  // If each write takes that long, the end of one is no recovery.
+  // If every write takes that long, one completed write does not mean that the disk has recovered.
   const isNoBetter = goesOn || (isWaiting && (sample.fsyncLatency.p50Ms ?? 0) >= DISK_HANGS_AFTER_MS);
   const isHanging = pendingMs >= DISK_HANGS_AFTER_MS || (last?.isHanging === true && isNoBetter);
   return { sample, sinceUnixMs, isHanging };

@@ -22,7 +22,7 @@ const SAME_EVENT_MS = 5000;
 const CLOCK_DOUBT_MS = 250;
 /** After an operation has ended a node, its peers may take this long to notice. */
 const NOTICED_WITHIN_MS = 5000;
-/** A longer time without a leader is not told in milliseconds. */
+/** A longer time without a leader is not shown in milliseconds. */
 const LONG_GAP_MS = 10_000;
 const ENDINGS_KEPT = 50;
 const endingKinds: ReadonlySet<Operation['kind']> = new Set(['nodeStop', 'nodeRestart', 'nodeKill', 'clusterDestroy']);
@@ -51,7 +51,7 @@ export class Timeline {
   readonly #cursors = new Map<string, EventPlace>();
   /** Keyed by cluster id: leaders up to this ballot were written by an earlier engine. */
   readonly #reportedBallots = new Map<string, number>();
-  /** When the loss of a peer was last written, by the same keys. */
+  /** When each peer's loss was last written to the timeline, keyed like `#disconnected`. */
   readonly #lastReported = new Map<string, number>();
   /** Lost hosts whose loss is in the timeline. */
   readonly #lost = new Set<string>();

@@ -27,7 +27,7 @@ export interface AuditedAction {
   readonly cluster?: string;
   readonly host?: string;
   readonly address?: string;
-  /** Missing: it changes only this console, so its entry reaches the hosts with the next change of the cluster. */
+  /** If omitted, the action affects only this console, and its entry is sent with the cluster's next change. */
   readonly changesCluster?: boolean;
 }
 
@@ -72,7 +72,7 @@ export class AuditLog {
 
   /** The entries of all consoles, each once. */
   #find(limit: number, isWanted: (entry: AuditEntry) => boolean): AuditEntry[] {
-    // An operation on a host is in the log of each cluster there. The best proven copy counts.
+    // An operation on a host is in the log of each cluster there. The most trustworthy copy is used.
     const rank = ({ sealed, receivedAtUnixMs }: LocalAuditEntry) =>
       (receivedAtUnixMs === null ? 2 : 0) + Number(sealed?.signature === 'signed');
     const ranked = this.logs.all().sort((a, b) => rank(a) - rank(b));
@@ -103,7 +103,7 @@ export class AuditLog {
   /** Records every operation from now on. */
   follow(operations: OperationManager): void {
     const begun = new Set<string>();
-    // The engine must start on a full disk, too. The next one tries again.
+    // The engine must start on a full disk, too. The next engine tries again.
     tryOrNull(() => this.#sharing.takeOver());
     operations.onChange((operation) => {
       const { operationId } = operation;
@@ -174,7 +174,7 @@ export class AuditLog {
         result,
         outcome,
         ...adviceOf(failure),
-        // A change within this one has a log of its own.
+        // A nested change has its own command log.
         commands: log.commands.length > 0 ? log.commands : (this.#get(about.operationId)?.commands ?? []),
       });
     put('unknown', null);
@@ -201,7 +201,7 @@ export class AuditLog {
     });
   }
 
-  /** Records where a change stands that is made in several calls. It stays `unknown` if the last one never comes. */
+  /** Records the progress of a change that spans several calls. It stays `unknown` if the last call never comes. */
   progress(
     about: Pick<AuditEntry, 'operationId' | 'kind' | 'title' | 'cluster' | 'why'>,
     { result, outcome, failure = null }: Pick<AuditEntry, 'result' | 'outcome'> & { failure?: Failure | null },

@@ -71,7 +71,7 @@ export class ClusterAuditLogs {
       this.#put({ entry, sealed: null, receivedAtUnixMs: null });
   }
 
-  /** A stop or start comes after those that this console knew of, even if another console's clock is ahead. */
+  /** Orders a stop or start after all the known ones, even if another console's clock is ahead. */
   #afterOthers({ clusterId, startedAtUnixMs }: Omit<SharedAuditEntry, 'version'>, { nodes }: SharedOperation) {
     if (nodes.length === 0) return nodes;
     const earlier = lastStopOrStartByNode(

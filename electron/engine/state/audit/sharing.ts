@@ -18,7 +18,7 @@ interface AuditLogSharingParts {
   readonly stopAt: (atUnixMs: number) => AuditEntry | null;
 }
 
-/** Unless they say that they change a host, these leave the hosts untouched. Their entries go with the next change. */
+/** These operations leave the hosts untouched unless they say otherwise. Their entries go with the next change. */
 const MAY_ONLY_READ = new Set<Operation['kind']>(['clusterBackup', 'clusterCreate', 'labUp']);
 
 /** Exists once the operations of earlier releases are in the logs. */
@@ -30,7 +30,7 @@ const MAX_IMPORTED = 1000;
 export class AuditLogSharing {
   send: AuditLogExchange = async () => {};
   readonly #parts: AuditLogSharingParts;
-  /** Keyed by operation id. `shared`: what the logs have of it, to skip the many changes that they do not show. */
+  /** Keyed by operation id. `shared`: the last version in the logs, used to skip updates that would not change it. */
   readonly #running = new Map<string, AuditProgress & { readonly shared: string }>();
 
   constructor(parts: AuditLogSharingParts) {
@@ -125,7 +125,7 @@ export class AuditLogSharing {
     await this.#sendTo([...new Set(clusterIds)]);
   }
 
-  /** An operation that was refused has not touched the hosts, and its entry does not either. */
+  /** A refused operation has not touched the hosts, so its entry is not sent to them now either. */
   async end(operation: Operation): Promise<void> {
     const { operationId, kind, state, endedAtUnixMs } = operation;
     const hasBegun = this.#running.get(operationId)?.hasBegun ?? false;
@@ -134,7 +134,7 @@ export class AuditLogSharing {
     if (hasBegun || (state === 'succeeded' && !MAY_ONLY_READ.has(kind))) await this.#sendTo(clusterIds);
   }
 
-  /** Returns the ids of the clusters whose logs have it. */
+  /** Returns the ids of the clusters whose logs contain the entry. */
   #share(progress: AuditProgress): string[] {
     const entry = this.#parts.entryOf(progress.operation.operationId);
     if (entry === null) return [];

@@ -10,7 +10,7 @@ export function tryOrNull<T>(work: () => T): T | null {
   }
 }
 
-/** null: the text is missing, is no JSON, or does not fit the schema. */
+/** null: the text is missing, is not JSON, or does not fit the schema. */
 export function parseJsonAs<T>(schema: z.ZodType<T>, text: string | null | undefined): T | null {
   return tryOrNull(() => schema.parse(JSON.parse(text ?? '')));
 }

@@ -1,6 +1,6 @@
 /**
- * The intermediates that this console keeps for its clusters: `cas/<name>.json` in the state folder (0600). One with an
- * empty chain waits for the answer to its request.
+ * The intermediates that this console keeps for its clusters: `cas/<name>.json` in the state folder (0600). An
+ * intermediate with an empty chain is waiting for its signing request to be answered.
  */
 import { createPrivateKey, createPublicKey, generateKeyPair, type KeyObject } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
@@ -80,7 +80,7 @@ export class CaStore {
     return `${request.toString('pem').trim()}\n`;
   }
 
-  /** A name keeps its key, and takes a new certificate for it. Throws FailureError `badCaError`, `wrongPassphrase`. */
+  /** An existing name keeps its key and gets a new certificate. Throws FailureError `badCaError`, `wrongPassphrase`. */
   async add({ name, files, passphrase }: CaImport): Promise<StoredCa> {
     const { certificates, keys } = await readCertificatesAndKeys(files, passphrase);
     const before = this.#read(name)?.key;
@@ -128,7 +128,7 @@ export class CaStore {
   }
 }
 
-/** Throws FailureError `badCaError`, without the parser's words, which may quote the key. */
+/** Throws FailureError `badCaError`, without the parser's message, which may quote the key. */
 export function parseIssuer(path: string, text: string): IntermediateIssuer | null {
   try {
     return intermediateIssuerSchema.nullable().parse(JSON.parse(text));

@@ -11,7 +11,7 @@ import { canRevertRotation, ROTATION_FILE, type CaRotation, caRotationSchema } f
 import { type AuthorityAfterAbandon, type KeysState, unfinishedRotationAdvice } from './pure/keys-state.ts';
 import { certificateExpiry, isMatchingKeyPair, isValidAt } from './validity.ts';
 
-/** A folder that changed this recently may change again without getting another time. */
+/** A folder that changed this recently may change again without a new modification time. */
 const SETTLED_AFTER_MS = 100;
 
 interface Known {
@@ -102,7 +102,7 @@ export function certificateWarnings(
 ): Advice[] {
   const expireAtUnixMs = at.dates.expireAtUnixMs(cluster.clusterId);
   const keys = at.dates.keysState(cluster.clusterId);
-  // The plan itself brings nodes that were left out their certificates.
+  // The plan itself delivers certificates to the nodes that were skipped.
   const warnings = unfinishedRotationAdvice({ cluster, keys, members: [] });
   if (expireAtUnixMs === null || expireAtUnixMs - at.nowUnixMs >= RENEW_CERTIFICATES_BEFORE_MS) return warnings;
   const date = new Date(expireAtUnixMs).toISOString().slice(0, 10);

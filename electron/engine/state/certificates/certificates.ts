@@ -60,7 +60,7 @@ export interface LeafRequest {
   readonly hosts: readonly string[];
   readonly uris: readonly string[];
   readonly usages: readonly ('server' | 'client')[];
-  /** For an intermediate: the end of its chain. */
+  /** For an intermediate: when its chain expires. */
   readonly untilUnixMs?: number;
 }
 

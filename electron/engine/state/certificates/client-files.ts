@@ -30,7 +30,7 @@ interface PairPath {
 export interface ClientRenewal {
   readonly authority: KeyPair;
   readonly nowUnixMs: number;
-  /** Also those that are still good. */
+  /** Also renew the certificates that are still valid and not yet due. */
   readonly all: boolean;
 }
 

@@ -34,7 +34,7 @@ export interface TrustFacts {
   readonly authorities: readonly string[];
   readonly issued: readonly IssuedClient[];
   readonly nowUnixMs: number;
-  /** Its nodes may be of an earlier release. */
+  /** The cluster's nodes may be of an earlier release. */
   readonly needsUpgrade?: boolean;
 }
 
@@ -52,7 +52,7 @@ export async function planTrust(change: TrustChange, facts: TrustFacts): Promise
   }
 }
 
-/** The authorities in each file that have signed no other in it. Throws FailureError `badCaError`. */
+/** The CAs in each file that have signed no other certificate in that file. Throws FailureError `badCaError`. */
 export async function clientCasIn(files: readonly string[], nowUnixMs: number): Promise<string[]> {
   const lowest = new Set<string>();
   for (const file of files) {
@@ -131,7 +131,7 @@ function revokeCertificate(certificate: string, facts: TrustFacts): TrustPlan {
   const { serialNumber, issuer, subjectAltName } = new X509Certificate(certificate);
   const name = commonNameOf(certificate);
   const isOwn = facts.authorities.some((one) => isIssuedBy(certificate, one));
-  // The cluster's own authority gives further names only to nodes.
+  // The cluster's own CA issues subject alternative names only to nodes.
   if (isOwn && (subjectAltName !== undefined || name === CONSOLE_USER))
     throw badCaError(`This is the certificate of a node, ${name}.`, 'To block its key, replace the CA.');
   const isKnown = isOwn || facts.before.clientCas.some((one) => isIssuedBy(certificate, one));

@@ -1,6 +1,6 @@
 /**
- * The intermediate that a cluster is under: `issuer.json` in the folder of its keys, and in `next/` while a new authority
- * brings another one or none. Clients then verify the nodes with `roots.crt` instead of `ca.pem`.
+ * A cluster's intermediate CA: `issuer.json` in its key folder, and in `next/` while a CA rotation replaces or removes
+ * the intermediate. With an intermediate, clients verify the nodes with `roots.crt` instead of `ca.pem`.
  */
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -27,7 +27,7 @@ export class ClusterIssuers {
     this.#parts = parts;
   }
 
-  /** The one that goes with the authority in this folder. null: the authority itself signs. */
+  /** The intermediate that belongs to the CA in this folder. null: the CA itself signs. */
   async of(folder = this.#parts.dir): Promise<IntermediateIssuer | null> {
     const { dir, cas } = this.#parts;
     const path = join(folder, ISSUER_FILE);
@@ -37,7 +37,7 @@ export class ClusterIssuers {
     return issuer && { ...issuer, key: issuer.key ?? cas?.keyOf(certificateOf(issuer)) ?? null };
   }
 
-  /** The one that signs once a replacement of the authority has ended. */
+  /** The intermediate that signs once a CA rotation has finished. */
   async last(): Promise<IntermediateIssuer | null> {
     return this.of((await this.#folders()).at(-1));
   }
@@ -50,7 +50,7 @@ export class ClusterIssuers {
     writeFileSync(join(dir, ISSUER_FILE), JSON.stringify(issuer), { mode: 0o600, flush: true });
   }
 
-  /** Puts it in place of those under the same root, and of those for which `isUseless` holds. */
+  /** Installs `issuer` in place of each intermediate that has the same root, or for which `isUseless` is true. */
   async replace(issuer: IntermediateIssuer | null, isUseless: (present: IntermediateIssuer) => boolean): Promise<void> {
     for (const folder of (await this.#folders()).toReversed()) {
       const present = await this.of(folder);
@@ -59,7 +59,7 @@ export class ClusterIssuers {
     }
   }
 
-  /** Takes the chain from the cluster's record. A key that is here stays if it fits. */
+  /** Imports the chain from the cluster's record. An existing local key is kept if it matches. */
   async adopt(chain: readonly string[] | undefined): Promise<void> {
     const keys = [await this.of(), await this.last()].flatMap((one) => one?.key ?? []);
     const issuer = chain && {
@@ -70,7 +70,7 @@ export class ClusterIssuers {
     if (issuer !== undefined || existsSync(path)) await writeDurably(path, JSON.stringify(issuer ?? null));
   }
 
-  /** From another console's export. `isFirst`: the cluster is not adopted yet. Otherwise only a key that fits is taken. */
+  /** Imports another console's export. `isFirst`: the cluster is not adopted yet. Otherwise the key must match. */
   async import(issuer: IntermediateIssuer, { isFirst }: { isFirst: boolean }): Promise<void> {
     const { chain } = (await this.of()) ?? (isFirst ? issuer : { chain: [] });
     if (!isMatchingKeyPair({ certificate: certificateOf({ chain }), key: issuer.key ?? '' })) return;
@@ -90,7 +90,7 @@ export class ClusterIssuers {
     return existsSync(roots) ? roots : join(this.#parts.dir, `${CA_PAIR_NAME}.pem`);
   }
 
-  /** Brings that file up to date. Can be repeated. */
+  /** Updates `fileForClients`. Can be repeated. */
   async share(): Promise<void> {
     const path = join(this.#parts.dir, ROOTS_FILE);
     const folders = await this.#folders();

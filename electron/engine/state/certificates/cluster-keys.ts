@@ -48,7 +48,7 @@ export interface LocalAuthority {
   readonly certificates: readonly string[];
   /** null: this console cannot sign certificates. */
   readonly pair: KeyPair | null;
-  /** Another console has brought in a newer authority. To a replacement of certificates, the key then counts as lost. */
+  /** Another console has introduced a newer CA. A certificate rotation then treats this console's key as lost. */
   readonly isSuperseded: boolean;
 }
 
@@ -70,7 +70,7 @@ interface ClusterKeysOptions {
   readonly clustersDir: string;
   readonly clusterId: string;
   readonly clock: () => number;
-  /** The cluster as it is wanted now. */
+  /** The cluster's current desired state. */
   readonly stored?: () => Pick<StoredCluster, 'name' | 'lifecycle' | 'settings' | 'lastApplied' | 'trust'> | null;
   readonly cas?: CaStore;
 }
@@ -138,7 +138,7 @@ export class ClusterKeys {
     return { certificates, pair, isSuperseded: pair.certificate !== (await loadAuthorities([this.dir])).at(-1) };
   }
 
-  /** Signs for clients: a new authority does as soon as the nodes trust it. Throws FailureError `noAuthorityKeyError`. */
+  /** The CA that signs for clients: a new CA, once the nodes trust it. Throws FailureError `noAuthorityKeyError`. */
   async clientsAuthority(): Promise<KeyPair> {
     const isHandedOut = (await this.rotation.current())?.phase === 'handOut';
     return (isHandedOut ? await loadKeyPair([this.rotation.nextDir], CA_PAIR_NAME) : null) ?? this.#authority();
@@ -167,7 +167,7 @@ export class ClusterKeys {
     };
   }
 
-  /** `authority`: the only one that is trusted afterwards, `new` or this console's `own`. null: no change of them. */
+  /** `authority`: the only CA that is trusted afterwards, a `new` CA or this console's `own`. null: no CA change. */
   async beginRotation(order: {
     authority: 'new' | 'own' | null;
     hold: boolean;
@@ -192,7 +192,7 @@ export class ClusterKeys {
     if (canRevertRotation(begun, { issued: await pairNamesIn(rotation.nextDir), isOldValid })) {
       await rotation.stepBack(begun);
       await this.renewClients({ all: false });
-      // After a lost key, the authority that was to be the only one is this console's own.
+      // After a lost key, the CA that was meant to replace all others is this console's own CA.
       const dropped = (await loadAuthorities([rotation.nextDir])).find((one) => one !== old?.certificate);
       const kept = (await loadAuthorities([this.dir])).filter((one) => one !== dropped);
       await writeDurably(this.#file('ca.pem'), kept.join(''));
@@ -228,17 +228,17 @@ export class ClusterKeys {
     return readKeyMetadata(this.dir).copied === certificate;
   }
 
-  /** There is another copy of this authority's key. */
+  /** Records that another copy of this CA's key exists. */
   noteCopied({ certificate }: KeyPair): Promise<void> {
     return updateKeyMetadata(this.dir, { copied: certificate });
   }
 
-  /** Exactly these nodes lack their current certificates. */
+  /** Records that exactly these nodes lack their current certificates. */
   noteLeftOut(nodeIds: readonly string[]): Promise<void> {
     return updateKeyMetadata(this.dir, { leftOut: [...nodeIds] });
   }
 
-  /** These nodes have their current certificates. */
+  /** Records that these nodes have their current certificates. */
   noteInstalled(nodeIds: readonly string[]): Promise<void> {
     return this.noteLeftOut(readKeyMetadata(this.dir).leftOut.filter((nodeId) => !nodeIds.includes(nodeId)));
   }
@@ -258,7 +258,7 @@ export class ClusterKeys {
     await this.refuseWithoutKey(cluster);
     const { certificates } = await this.authorityHere();
     await this.issuers.share();
-    // After a lost key, the first ones are issued when the nodes trust the new authority.
+    // After a lost key, the first client certificates are issued when the nodes trust the new authority.
     if (certificates.length < 2 || (await loadKeyPair([this.dir], OPERATOR_PAIR_NAME)) !== null) return this.access();
     throw new FailureError({
       kind: 'rotationUnderWay',

@@ -23,12 +23,12 @@ export function parseDerValues(bytes: Buffer): DerValue[] {
   return values;
 }
 
-/** An absent value has none. Throws RangeError. */
+/** An absent value has no children. Throws RangeError. */
 export function derChildren(value: DerValue | undefined): DerValue[] {
   return value === undefined ? [] : parseDerValues(value.content);
 }
 
-/** Such as "2.5.29.30". Empty: the value is no object identifier. */
+/** Such as "2.5.29.30". Empty: the value is not an object identifier. */
 export function oidOf(value: DerValue | undefined): string {
   if (value?.tag !== DER_TAG.oid) return '';
   const numbers: number[] = [];

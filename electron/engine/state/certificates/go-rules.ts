@@ -74,7 +74,7 @@ function explicit(fields: readonly DerValue[], number: number): DerValue | undef
 type Parsed = ReturnType<typeof parse>;
 
 interface Link extends Parsed {
-  /** The authorities below it, from the lowest. */
+  /** The CAs below this certificate in the chain, lowest first. */
   readonly below: readonly Parsed[];
   readonly isRoot: boolean;
 }

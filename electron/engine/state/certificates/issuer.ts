@@ -41,7 +41,7 @@ export function hasChain(certificate: string): boolean {
   return splitPemCertificates(certificate).length > 1;
 }
 
-/** True if clients that trust the root of one accept what the other signs. null is the cluster's own authority. */
+/** True if clients that trust the root of `one` accept what `other` signs. null is the cluster's own CA. */
 export function isSameRoot(one: Chain | null, other: Chain | null): boolean {
   return one === null || other === null ? one === other : isIssuedBy(rootOf(one), rootOf(other));
 }
@@ -56,7 +56,7 @@ export function issuerViewOf(issuer: Chain): IntermediateView {
   };
 }
 
-/** Finds the key's certificate and those above it, and tries them out. Throws FailureError `badCaError`. */
+/** Finds the key's certificate and its chain, and tests them. Throws FailureError `badCaError`. */
 export async function findIssuer(
   certificates: readonly string[],
   { key, nowUnixMs }: { key: string; nowUnixMs: number },
@@ -117,7 +117,7 @@ export async function issueUnderIntermediate(
   return { ...pair, certificate: [pair.certificate, ...issuer.chain].join('') };
 }
 
-/** Why it cannot sign for these host names and addresses now. null: it can. */
+/** Why the intermediate cannot sign for these host names and addresses now. null: it can. */
 export async function whyCannotSign(
   issuer: IntermediateIssuer,
   { hosts, cluster, nowUnixMs }: { hosts: readonly string[]; cluster?: string | undefined; nowUnixMs: number },

@@ -34,9 +34,9 @@ export const caRotationSchema = z.object({
   formatVersion: z.literal(1),
   /** Also replace the authority. */
   authority: z.boolean(),
-  /** It is to pause in `handOut`, also if it is interrupted before. */
+  /** The rotation must pause in `handOut`, even if it is interrupted before that phase. */
   hold: z.boolean().optional(),
-  /** The operator has ordered the new authority without a pause. A mere renewal must not finish that. */
+  /** The operator requested a new CA without a pause. A plain renewal must not finish that rotation. */
   isOrdered: z.literal(true).optional(),
   phase: rotationPhaseSchema,
   startedAtUnixMs: z.number(),
@@ -61,9 +61,9 @@ export function canRevertRotation(
 
 interface Beginning {
   readonly isOrdered?: boolean;
-  /** The only one afterwards. null: it stays. */
+  /** The only trusted CA after the rotation. null: the CA does not change. */
   readonly authority: KeyPair | null;
-  /** The intermediate that goes with that authority. null: none. Missing: the present one. */
+  /** The intermediate that belongs to the new CA. null: none. Omitted: the current intermediate. */
   readonly issuer?: IntermediateIssuer | null | undefined;
   readonly hold?: boolean;
 }
@@ -140,7 +140,7 @@ export class KeyRotation {
     await writeDurably(join(this.#dir, `${CA_PAIR_NAME}.pem`), all.join(''));
   }
 
-  /** The end of the last phase: the new certificates replace the old ones. Those of other nodes than these are deleted. */
+  /** Ends the last phase: the new certificates replace the old. Certificates of nodes not in `nodeIds` are deleted. */
   async settle(nodeIds: readonly string[]): Promise<void> {
     const issuer = join(this.nextDir, ISSUER_FILE);
     if ((await readTextIfExists(issuer)) !== null) await rename(issuer, join(this.#dir, ISSUER_FILE));

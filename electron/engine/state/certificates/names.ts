@@ -19,7 +19,7 @@ export function leafRequestsOf(
   };
 }
 
-/** All that an intermediate signs. A certificate for localhost would be trusted on every computer of the company. */
+/** The only names that an intermediate signs. A certificate for localhost would be trusted company-wide. */
 export function namesForClients(
   member: NodeAddresses & Pick<StoredMember, 'formerAddresses'>,
   tlsSans: readonly string[],
@@ -27,7 +27,7 @@ export function namesForClients(
   return [...new Set([clientAddressOf(member), ...(member.formerAddresses ?? []), ...tlsSans])];
 }
 
-/** The further names to issue with. Other ones that are configured wait until an apply begins. */
+/** The additional names to issue certificates with. Newly configured names take effect when an apply begins. */
 export function activeTlsSans(
   cluster: Pick<StoredCluster, 'lifecycle' | 'settings' | 'lastApplied'>,
 ): readonly string[] {
@@ -49,7 +49,7 @@ export function hasExactHostNames(certificate: string, hosts: readonly string[])
 export function hasNamesOf(certificate: string, { hosts }: LeafRequest): boolean {
   const names = new X509Certificate(certificate).subjectAltName?.split(', ') ?? [];
   const found = names.filter((name) => /^(DNS|IP Address):/.test(name) && !LOCAL.test(name));
-  // The first one is the node's address, even if it is local.
+  // The first name is the node's address, even if it is local.
   const has = (host: string, at: number) =>
     (at > 0 && LOCAL.test(host)) || names.includes(`DNS:${host}`) || isIssuedFor(certificate, host);
   return hosts.every(has) && found.length <= hosts.filter((host) => !LOCAL.test(host)).length;

@@ -2,11 +2,11 @@
 import type { CaRotation } from './key-rotation.ts';
 
 export interface KeysCondition {
-  /** This console has the key of the newest authority, or of the one that it is replacing itself. */
+  /** This console has the key of the newest CA, or of the CA that this console is currently replacing. */
   readonly hasKey: boolean;
   /** The certificate of the authority that signs, if this console has its key and it is valid now. */
   readonly validAuthority: string | null;
-  /** A replacement that was interrupted or paused. null also if the authority that it brings is not valid now. */
+  /** An interrupted or paused rotation. Also null if the rotation's new CA is not currently valid. */
   readonly rotation: CaRotation | null;
   /**
    * Other authorities that the nodes trust, whose keys are not here. `shown`: nodes still show their valid
@@ -40,6 +40,6 @@ export function nextRotationRound(
   if (former === 'expired' || (former !== 'none' && wanted.finish)) return 'dropFormer';
   // Anything else would lock out the clients that have not moved yet.
   if (former === 'shown' && !isExpired) return 'keepFormer';
-  // Clients come back first, with the files that they have. A new authority then follows without a gap.
+  // First restore access for clients with their existing files. A new CA can then follow without an outage.
   return wanted.authority && !isExpired && rotation === null ? 'newAuthority' : 'renew';
 }

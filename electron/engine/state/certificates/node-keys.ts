@@ -27,7 +27,7 @@ export interface ActiveKeyFolders {
   readonly leaves: readonly string[];
   /** Searched for the key that signs. */
   readonly authorities: readonly string[];
-  /** The nodes trust the authorities of all of them. */
+  /** The nodes trust the CAs in all of these folders. */
   readonly trusted: readonly string[];
 }
 
@@ -55,7 +55,7 @@ export interface NodeKeysParts {
   readonly standing: ActiveKeyFolders;
   readonly issuers: ClusterIssuers;
   readonly tlsSans: readonly string[];
-  /** null: it is not stored yet. */
+  /** null: the cluster is not stored yet. */
   readonly cluster: Pick<StoredCluster, 'name' | 'trust'> | null;
 }
 
@@ -65,7 +65,7 @@ export interface IssueOptions {
   readonly nowUnixMs: number;
 }
 
-/** null: one of its certificates is missing or does not fit. */
+/** null: one of the node's certificates is missing or does not fit. */
 export async function knownKeys(parts: NodeKeysParts, member: StoredMember): Promise<NodeKeys | null> {
   const { found, common } = await inspect(parts, member);
   const [peer, client] = await Promise.all([found('peer'), found('client')]);
@@ -92,7 +92,7 @@ export async function issuedKeys(parts: NodeKeysParts, member: StoredMember, iss
     const hosts = namesForClients(member, tlsSans);
     const failure = await whyCannotSign(issuer, { hosts, cluster: cluster?.name, nowUnixMs });
     if (failure === null) return issueUnderIntermediate(issuer, { ...wanted.client, hosts }, nowUnixMs);
-    // It does not depend on the cluster's own authority, so it need not hold up a replacement of that.
+    // A certificate from an intermediate does not depend on the cluster's CA, so it need not block a CA rotation.
     const before = await found('client', [dir]);
     if (before === null) throw failure;
     return before;
@@ -123,7 +123,7 @@ function trustText({ roots, clientCas, revoked }: NodeTrust): string {
   return `${JSON.stringify(trust, null, 2)}\n`;
 }
 
-/** null: it is missing or damaged, for other names, or its chain ends at none of the signers. */
+/** null: the certificate is missing, damaged or for other names, or its chain ends at none of the signers. */
 async function fittingLeaf(
   folders: readonly string[],
   name: string,
@@ -136,8 +136,8 @@ async function fittingLeaf(
 }
 
 /**
- * The certificate that tells whether a node works, and under which of the cluster's authorities. That is the one for
- * clients, unless it is a valid one of an intermediate.
+ * The certificate that shows whether a node works, and under which of the cluster's CAs. This is the client API
+ * certificate, or the peer certificate if the former is valid and comes from an intermediate.
  */
 export async function representativeLeaf(dir: string, nodeId: string, nowUnixMs: number): Promise<string | null> {
   const client = await loadCertificate([dir], `${nodeId}-client`);

@@ -13,7 +13,7 @@ export function isValidAt(certificate: string, unixMs: number): boolean {
   return new X509Certificate(certificate).validFromDate.getTime() <= unixMs && unixMs < certificateExpiry(certificate);
 }
 
-/** True if it is not valid now, or ends soon. */
+/** True if the certificate is not valid now, or expires soon. */
 export function isDueForRenewal(certificate: string, nowUnixMs: number): boolean {
   return (
     !isValidAt(certificate, nowUnixMs) || certificateExpiry(certificate) - nowUnixMs < RENEW_CERTIFICATES_BEFORE_MS
@@ -37,7 +37,7 @@ export interface ValidityClocks {
   readonly authority: string | null;
 }
 
-/** How a host would see certificates that are issued now. null: as good ones. */
+/** How a certificate that is issued now would appear by the host's clock. null: valid. */
 export function validityOnHostClock({
   hostUnixMs,
   nowUnixMs,

@@ -10,7 +10,7 @@ export const engineCallerSchema = z.object({
   isConsole: z.boolean(),
   /** A person is there to answer questions. */
   canAnswer: z.boolean(),
-  /** It needs only the clusters that its calls name. Otherwise the engine monitors the whole fleet. */
+  /** The caller needs only the clusters that its calls name. Otherwise the engine monitors the whole fleet. */
   isOnDemand: z.boolean().optional(),
   environment: z.record(z.string(), z.string().optional()).readonly(),
 });
@@ -41,7 +41,7 @@ export function callerEnvironment(): EngineCaller['environment'] {
   return all.find((environment) => environment['SSH_AUTH_SOCK']) ?? process.env;
 }
 
-/** The environment of the caller who began this work, also after it has left. Its commands must not get another's. */
+/** The environment of the caller that began this work, even after it left. Its commands must use no other. */
 export function starterEnvironment(): EngineCaller['environment'] {
   return current.getStore()?.environment ?? process.env;
 }

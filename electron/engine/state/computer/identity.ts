@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { tryOrNull } from '../basics/attempt.ts';
 
-/** What tells a running system from others. null: unknown, as on macOS and Windows. */
+/** Identifies a running system. null: unknown, as on macOS and Windows. */
 export interface MachineIdentity {
   readonly bootId: string | null;
   readonly machineId: string | null;

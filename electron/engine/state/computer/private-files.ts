@@ -75,7 +75,7 @@ export async function writePrivateFile(path: string, content: Uint8Array): Promi
   }
 }
 
-/** What is created in these inherits their rights. */
+/** Files that are created in these folders inherit the folders' access rights. */
 const grantedFolders: string[] = [];
 
 /** Windows ignores modes. This drops the inherited rights, and gives all rights to this user. */

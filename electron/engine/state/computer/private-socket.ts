@@ -15,7 +15,7 @@ import { system } from './system.ts';
 export const MAX_SOCKET_PATH = { linux: 107, mac: 103, windows: Number.POSITIVE_INFINITY }[system];
 
 const PASSWORD_BYTES = 32;
-/** A stranger delays the closing of the server by at most this. */
+/** The longest time that an unauthenticated client can delay closing the server. */
 const STRANGER_PATIENCE_MS = 5000;
 const SERVER_OPTIONS = { pauseOnConnect: true, allowHalfOpen: true };
 const pipeSchema = z.object({ address: z.string(), ofClient: z.string(), ofServer: z.string() });

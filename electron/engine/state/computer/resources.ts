@@ -6,7 +6,7 @@ export interface EngineResources {
   readonly runtimeVersion: string;
   /** Paths of the available Node executables for hosts, by architecture in Node's names ("x64", "arm64"). */
   readonly runtimes: Readonly<Record<string, string>>;
-  /** What those must be, and where missing ones come from. An architecture without an entry takes its file as it is. */
+  /** The runtimes' pinned digests and download sources. An architecture without an entry uses its file unverified. */
   readonly runtimePackages: Readonly<Record<string, RuntimePackage>>;
   /** Folder for downloaded runtimes. */
   readonly runtimeCacheDir: string;

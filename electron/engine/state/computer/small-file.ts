@@ -12,7 +12,7 @@ const REASONS: Readonly<Record<string, string>> = {
 
 /** Its message is the reason alone. The path may be a secret that was given in place of its file. */
 export class FileNotRead extends Error {
-  /** The system's. `EFBIG`: it is too large. `EFTYPE`: it is a pipe or a device. */
+  /** The system's error code. `EFBIG`: the file is too large. `EFTYPE`: it is a pipe or a device. */
   readonly code: string;
 
   constructor(code = '', reason = REASONS[code] ?? `it cannot be read (${code})`) {

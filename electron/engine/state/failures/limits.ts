@@ -2,7 +2,7 @@
 export const timeoutsMs = {
   /** For the next sample of each host, which comes once a second. */
   nextSample: 1500,
-  /** For all hosts to report what is so already, also right after the engine's start. */
+  /** For all hosts to report their current state, also right after the engine's start. */
   reports: 5000,
   /** For an election or a hand-over, and the samples that show it. */
   election: 10_000,
@@ -18,6 +18,6 @@ export const timeoutsMs = {
   script: 60_000,
   /** For a script that first waits for another one on its host. */
   queuedScript: 120_000,
-  /** In all, to tidy up on the hosts after a failure or Ctrl-C. What is left expires there. */
+  /** The total time for cleanup on the hosts after a failure or Ctrl-C. Anything left there expires. */
   parting: 10_000,
 };

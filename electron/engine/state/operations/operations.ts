@@ -62,11 +62,11 @@ export interface OperationSpec {
   readonly title: string;
   readonly clusterId?: string | null;
   readonly nodeId?: string | null;
-  /** Ids of the hosts and clusters that it keeps other changes away from, without naming them. */
+  /** Ids of additional hosts and clusters on which the operation blocks other changes. */
   readonly reserves?: readonly string[];
-  /** Missing: all but the data. */
+  /** What the operation changes. Default: everything except the data. */
   readonly changes?: readonly ClusterPart[];
-  /** The running operation that this one is a part of. That one reserves the cluster until its own end. */
+  /** The running parent operation, which keeps the cluster reserved until it ends. */
   readonly partOf?: string | undefined;
 }
 
@@ -132,7 +132,7 @@ export class OperationManager {
   async #run(operation: Operation, signal: AbortSignal, body: OperationBody): Promise<void> {
     const end = { ...(await this.#resultOf(operation, signal, body)), endedAtUnixMs: this.#clock() };
     for (const step of operation.steps) if (step.state === 'pending') step.state = 'skipped';
-    // If the engine is killed during the wait below, a finished restore must not look like one to run again.
+    // If the engine is killed during the wait below, a finished restore must not look as if it must run again.
     tryOrNull(() => this.#store.putOperation({ ...operation, ...end }));
     await this.#beforeEnd({ ...operation, ...end }).catch((error: unknown) =>
       this.#log.error({ operation: operation.operationId, err: error }, 'end of an operation not recorded'),
@@ -162,7 +162,9 @@ export class OperationManager {
     }
   }
 
-  /** Nobody sees the end of an operation before `record` has returned, because a command exits when it does. */
+  /**
+   * An operation's end is published only after `record` returns, because a command exits as soon as it sees the end.
+   */
   beforeEnd(record: (ended: Operation) => Promise<void>): void {
     this.#beforeEnd = record;
   }

@@ -13,7 +13,7 @@ export interface TransferProgress {
 
 /** How long the rate is not shown, because it still varies a lot. */
 const SETTLED_MS = 1000;
-/** The rate is that of about this time, so it follows a line that changes. */
+/** The rate is averaged over about this period, so that it follows changes in link speed. */
 const RECENT_MS = 20_000;
 
 /**

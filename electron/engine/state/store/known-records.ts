@@ -8,7 +8,7 @@ const knownRecordSchema = z.object({
   digest: z.string(),
   /** Digests of other records with this number, which this console has passed over. The next write replaces them. */
   rivals: z.array(z.string()).optional(),
-  /** The record's nodes by id, with their hosts' addresses and labels. They tell this console's later edits from another's. */
+  /** The record's nodes by id, with host addresses and labels. Used to separate local edits from other consoles'. */
   nodes: z.record(z.string(), hostAddressSchema.pick({ address: true, labels: true })).optional(),
   /** Ids of the nodes whose certificates and duties have not been read since the record's operation ended. */
   unread: z.array(z.string()).optional(),

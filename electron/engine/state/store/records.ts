@@ -1,4 +1,4 @@
-/** Records of the store: the wanted fleet. Uses the contract's schemas where they fit. */
+/** Records of the store: the fleet's desired state. Uses the contract's schemas where they fit. */
 import * as z from 'zod';
 import { clusterSettingsSchema } from '../../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { nodeDutiesSchema } from '../../../../cluster-node/shared/contract/services/duties.ts';
@@ -57,7 +57,7 @@ export const seedSchema = z.object({
   bytes: z.number().int(),
   /** The nodes raise the revision by this amount. */
   revisionBump: z.number().int().default(0),
-  /** All first members have started with it. */
+  /** All first members have started with this seed. */
   isPlanted: z.boolean(),
 });
 
@@ -67,11 +67,13 @@ const generationStartSchema = z.object({
   kind: z.enum(['restore', 'undoRestore', 'recover']),
   beganAtUnixMs: z.number(),
   seed: seedSchema,
-  /** The revision that it begins with. */
+  /** The revision that the generation begins with. */
   revision: z.number().int(),
   /** How many members the previous generation had at its end. */
   membersBefore: z.number().int(),
-  /** It is known to have taken a write. Until then it supersedes nobody, and is not the one to go back to. */
+  /**
+   * The generation is known to have accepted a write. Until then it supersedes nothing and is no target for an undo.
+   */
   hasServed: z.boolean(),
 });
 export type GenerationStart = z.infer<typeof generationStartSchema>;
@@ -80,30 +82,30 @@ export const storedMemberSchema = memberAddressSchema.extend({
   ...listenAddressesSchema.shape,
   clusterId: clusterIdSchema,
   hostId: hostIdSchema,
-  /** Absolute path of the folder that was chosen for its data. null: the default folder of the place. */
+  /** Absolute path of the node's chosen data folder. null: the installation mode's default folder. */
   dataFolder: folderSchema.nullable().default(null),
   /** For a node that was added later: the members that it contacts first. null: a founder. */
   joined: z
     .object({ contacts: z.array(memberAddressSchema) })
     .nullable()
     .default(null),
-  /** Its address in the cluster's log, if the host has a different address now. null: the same. */
+  /** The member's address in the cluster's log, if the host has a different address now. null: the same. */
   loggedAddress: memberAddressSchema.shape.address.nullable().default(null),
-  /** Its `clientAddress` in the log, if it has a different one now. null: the log has none. Absent: the same. */
+  /** The member's `clientAddress` in the log, if it has changed since. null: the log has none. Absent: unchanged. */
   loggedClientAddress: memberAddressSchema.shape.address.nullish(),
   /**
-   * Where clients reached it before its last move. Its certificate still names these, because a node loads the new
-   * certificate before it moves.
+   * Where clients reached the node before its last move. Its certificate still names these, because a node loads the
+   * new certificate before it moves.
    */
   formerAddresses: z.array(memberAddressSchema.shape.address).optional(),
-  /** The cluster has removed it, but its files are still on the host. */
+  /** The cluster has removed the member, but its files are still on the host. */
   isLeaving: z.boolean().default(false),
   /**
    * Only for a leaving member that a recovery has left behind. `hasStoodDown`: it can never start again. `isRival`:
    * another console has made it a member of a second cluster.
    */
   former: z.object({ hasStoodDown: z.boolean(), isRival: z.boolean().optional() }).optional(),
-  /** With `isLeaving`: it was given up while it joined, and the next apply is to remove it. */
+  /** With `isLeaving`: the node was abandoned while joining, and the next apply removes it. */
   isAbandoned: z.boolean().optional(),
   /**
    * Its data is being moved from one folder to another; both as in `dataFolder`. `isCopied`: the new folder is complete
@@ -121,11 +123,11 @@ const lifecycleSchema = z.enum(['provisioning', 'provisioned', 'incomplete', 'de
 /** A restore or recovery, from before it stops the first node until it has finished or is abandoned. */
 const oneOrderSchema = z.object({
   command: reseedCommandSchema,
-  /** The generation that the order begins. */
+  /** The generation that the restore or recovery begins. */
   generation: generationSchema,
-  /** The nodes that it has stopped and fenced, or was about to. */
+  /** The nodes that the restore or recovery has stopped and fenced, or was about to. */
   fenced: z.array(z.object({ nodeId: z.string(), didRun: z.boolean() })),
-  /** What beginning the generation changes. */
+  /** The previous values of the fields that beginning the generation changes. */
   before: z.object({
     lifecycle: lifecycleSchema,
     runtimeVersion: z.string(),
@@ -138,7 +140,7 @@ const oneOrderSchema = z.object({
   /** See `ReseedStage`. */
   abandon: z.enum(['abandoning', 'abandoned']).optional(),
 });
-/** `replaced`: the unfinished orders that it has taken the place of, newest first. Abandoning it returns to them. */
+/** `replaced`: the unfinished requests that this request replaced, newest first. Abandoning it reinstates them. */
 const reseedOrderSchema = oneOrderSchema.extend({ replaced: z.array(oneOrderSchema).optional() });
 export type ReseedOrder = z.infer<typeof reseedOrderSchema>;
 
@@ -155,13 +157,13 @@ export const storedClusterSchema = z.object({
   electionTimeoutMs: z.number().int(),
   /** Absent in clusters of older releases, which therefore keep their whole history. */
   settings: clusterSettingsSchema.optional(),
-  /** What its nodes do by themselves. Each host keeps a copy beside its node, so the record has none. */
+  /** The nodes' alerts and backups. Each host keeps a copy beside its node, so the cluster record omits them. */
   duties: nodeDutiesSchema.optional(),
   /** Timeouts and settings as they were before a change that no apply has finished yet. */
   lastApplied: z
     .object({ heartbeatMs: z.number().int(), electionTimeoutMs: z.number().int(), settings: clusterSettingsSchema })
     .optional(),
-  /** Only with `lastApplied`: what other consoles have to do with the settings that wait for an apply. */
+  /** Only with `lastApplied`: how other consoles' changes relate to the pending settings. */
   pendingSettings: z
     .object({
       /** Names of the settings whose waiting values came from the record. */
@@ -170,13 +172,13 @@ export const storedClusterSchema = z.object({
       conflicts: z.array(z.string()),
     })
     .optional(),
-  /** Which folders of a host it uses: see `hostPaths`. */
+  /** The installation mode, which determines the folders on each host: see `hostPaths`. */
   place: installModeSchema.default('home'),
   /**
    * The cluster's first voters, which every node's configuration file names. Empty: the members have not changed since.
    */
   founders: z.array(memberAddressSchema).default([]),
-  /** Absent: it was never recovered or restored in place. Otherwise `founders` are those of this generation. */
+  /** Absent if the cluster was never recovered or restored in place. Otherwise `founders` belong to this generation. */
   generation: generationSchema.optional(),
   /** Members that an etcd client has added and that no console has installed. */
   unmanaged: z.array(memberAddressSchema).optional(),
@@ -187,7 +189,7 @@ export const storedClusterSchema = z.object({
   order: reseedOrderSchema.optional(),
   /** While a destruction has deleted nothing: the lifecycle that abandoning it goes back to. */
   beforeDestroy: lifecycleSchema.optional(),
-  /** Tells any later unfinished change from an unfinished creation, whose hosts may still be empty. */
+  /** Distinguishes an unfinished creation, whose hosts may still be empty, from any later unfinished change. */
   wasProvisioned: z.boolean().optional(),
 });
 export type StoredCluster = z.infer<typeof storedClusterSchema>;
@@ -196,10 +198,10 @@ export type StoredCluster = z.infer<typeof storedClusterSchema>;
 export const unfinishedChangeSchema = z.object({
   kind: z.string().optional(),
   title: z.string().default(''),
-  /** The command that continues it. */
+  /** The command that resumes the change. */
   order: remedySchema.optional(),
   consent: engineConsentSchema.optional(),
-  /** Its steps cannot tell whether they were done, so the runner skips those in `done`. */
+  /** The change's steps cannot detect whether they were done, so the runner skips those in `done`. */
   skipsDone: z.boolean().default(true),
   done: z.array(z.string()).default([]),
   /** The title of the last finished step that its preview has shown. */
@@ -244,12 +246,12 @@ export function loggedAddressOf(member: StoredMember): MemberAddress {
   return memberAddressOf({ ...member, address: loggedAddress ?? member.address, clientAddress });
 }
 
-/** True if the log has other addresses of it than its present ones. */
+/** True if the member's current addresses differ from its addresses in the log. */
 export function hasMoved({ loggedAddress, loggedClientAddress }: StoredMember): boolean {
   return loggedAddress !== null || loggedClientAddress !== undefined;
 }
 
-/** The member with other addresses. `isSettled`: its node is known to have the ones on record. */
+/** Returns the member with new addresses. `isSettled`: its node is known to use the addresses on record. */
 export function withNewAddresses(member: StoredMember, wanted: NodeAddresses, isSettled: boolean): StoredMember {
   const { address, clientAddress, listenPeer, listenClient } = wanted;
   const logged = loggedAddressOf(member);

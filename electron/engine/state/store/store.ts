@@ -1,6 +1,6 @@
 /**
- * Stores the wanted fleet in one SQLite file of the state folder: hosts, clusters, members, operations, timeline and
- * faults. Samples and connections are not stored here.
+ * Stores the fleet's desired state in one SQLite file of the state folder: hosts, clusters, members, operations,
+ * timeline and faults. Samples and connections are not stored here.
  *
  * Each row is a JSON document, which is parsed again when it is read. Other columns are for searching and against
  * duplicates. SQLite's `user_version` is the version of the schema. An unreadable file is an error. It is never
@@ -51,7 +51,7 @@ export class FleetStore {
   readonly #clock: () => number;
   /** Cached rows, by query and id. Clusters and members are read many times a second but rarely change. */
   readonly #known = new Map<string, Map<string | undefined, readonly unknown[]>>();
-  /** Outlasts writes, so that adding one host does not parse all the others again. null: not read yet. */
+  /** This cache survives writes, so that adding one host does not reparse all the others. null: not read yet. */
   #hostsById: Map<string, StoredHost> | null = null;
   /** The operations that were listed last. Each snapshot of the fleet lists the same ones again. */
   #listed = new Map<string, Operation>();
@@ -177,7 +177,7 @@ export class FleetStore {
     return this.#membersOf(clusterId).filter((member) => member.isLeaving);
   }
 
-  /** Its members first, then those that it has removed. */
+  /** The cluster's members, followed by its removed members. */
   listNodes(clusterId: string): StoredMember[] {
     return [...this.listMembers(clusterId), ...this.listLeaving(clusterId)];
   }

@@ -1,11 +1,11 @@
 import type { UnfinishedChange } from './records.ts';
 import type { FleetStore } from './store.ts';
 
-/** What other consoles have done meanwhile is not known here. */
+/** Completed steps expire, because this console does not know what other consoles have done since. */
 const STEPS_COUNT_FOR_MS = 3_600_000;
 const RECENT_OPERATIONS = 200;
 
-/** Finished steps count for an hour, and until another operation on the cluster. A `skipsDone` change ends with them. */
+/** Completed steps expire after an hour or the cluster's next operation. A `skipsDone` change expires with them. */
 export function unfinishedChangesOf(store: FleetStore, clusterId: string, nowUnixMs: number): UnfinishedChange[] {
   const isUntouched = ({ title, atUnixMs }: UnfinishedChange) =>
     nowUnixMs - atUnixMs < STEPS_COUNT_FOR_MS &&

@@ -41,7 +41,7 @@ export class SshError extends Error {
   readonly remedies: readonly Remedy[] | undefined;
   /** The key that the host offered. Only with the `hostKey…` kinds. */
   readonly offeredKey: OfferedHostKey | null;
-  /** It happened at a jump host, which `problem` names. */
+  /** The failure happened at a jump host, which `problem` names. */
   readonly isAtHop: boolean;
 
   constructor(details: SshErrorDetails) {

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
-/** Returns a secret, or throws if there is none. `wasWrong`: the last one was wrong. */
+/** Returns a secret, or throws if there is none. `wasWrong`: the previous secret was wrong. */
 export type SecretCallback = (wasWrong: boolean) => Promise<string>;
 
 /** Questions of a host during the login, for example for a one-time code or a new password. */
@@ -37,9 +37,9 @@ export interface LoginSecrets {
 
 /** Settings for the system's OpenSSH client (`openssh/`). */
 export interface OpenSshLogin {
-  /** Name of the host in its configuration. */
+  /** Name of the host in the client's configuration. */
   alias: string;
-  /** Its configuration files, in the order in which they are read. */
+  /** The client's configuration files, in the order in which they are read. */
   configPaths: readonly string[];
   auth: AuthChoice;
   secrets: LoginSecrets;

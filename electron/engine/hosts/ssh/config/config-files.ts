@@ -9,7 +9,7 @@ import { expandPath, type TokenValues } from './tokens.ts';
 import { splitArguments, type ConfigLine, configLines } from './words.ts';
 import type { SshConfigEnvironment } from './world.ts';
 
-/** Like ssh. Also ends files that include themselves. */
+/** The same limit as in ssh. It also stops files that include themselves. */
 const MAX_INCLUDE_DEPTH = 16;
 
 /** An Include with such a token names other files for each host. */
@@ -20,16 +20,16 @@ interface Source {
   readonly path: string;
   readonly kind: 'user' | 'system';
   readonly depth: number;
-  /** The Host or Match line that must apply for this one to count. null: there is none. */
+  /** The Host or Match line that must apply for this line to count. null: there is none. */
   readonly under: FileLine | null;
 }
 
 export interface FileLine extends ConfigLine, Source {
-  /** Only hosts whose name begins with one of these can match the Host lines that this line is, or is under. */
+  /** This line, or the Host blocks that enclose it, can match only hosts whose name has one of these prefixes. */
   prefixes: readonly string[];
 }
 
-/** The environment with the configuration as it was at one moment. It reads each file once. */
+/** The environment with a fixed snapshot of the configuration. It reads each file once. */
 export interface ConfigSnapshot extends SshConfigEnvironment {
   /** Names in the user's Host lines, without patterns, in file order. */
   readonly aliases: readonly string[];

@@ -15,7 +15,7 @@ export type OpenedKey =
   | { readonly kind: 'unusable'; readonly cause: Error };
 
 export function openKey(file: Buffer, passphrase?: string): OpenedKey {
-  // A key that was pasted from a ticket or a YAML file is indented. PuTTY's format signs its own text, so it stays.
+  // Removes the indentation of a key pasted from a ticket or YAML. PuTTY's format signs its text, so it is kept.
   const isPutty = file.includes('PuTTY-User-Key-File');
   const text = isPutty
     ? file

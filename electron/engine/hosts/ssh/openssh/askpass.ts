@@ -12,7 +12,7 @@ import { shellQuote } from '../basics/shell-command.ts';
 import { type OpenSshLogin, type SecretCallback, type SshTarget, targetLabel } from '../basics/target.ts';
 import { jumpChainOf } from './client-config.ts';
 
-/** Node program that ssh starts. Must not contain single quotes, because the script has it between two. */
+/** The Node program that ssh starts. It must not contain single quotes, because the script wraps it in them. */
 const PROGRAM = `
 const socket = require("node:net").connect(process.argv[1]);
 const hint = process.env.SSH_ASKPASS_PROMPT ?? "";
@@ -85,7 +85,7 @@ export class Askpass {
     }
   }
 
-  /** ssh ends the program when the key was touched. The time until then does not count for the host. */
+  /** ssh ends the program when the hardware key is touched. That wait does not count towards the login timeout. */
   async #showUntilClosed(text: string, socket: Socket): Promise<void> {
     const closed = once(socket, 'close');
     socket.resume();

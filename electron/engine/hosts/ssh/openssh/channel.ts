@@ -61,7 +61,7 @@ export class SshChannel implements RunningShell {
     return await new Promise((resolve) => this.#answers.push(resolve));
   }
 
-  /** Servers refuse this request, and do so in order. */
+  /** Servers reject this request, but reply in order, so the reply confirms that all earlier input has arrived. */
   readonly confirm = (): Promise<void> =>
     new Promise((resolve) => void this.request('keepalive@openssh.com').then(() => this.#hasSentClose || resolve()));
 

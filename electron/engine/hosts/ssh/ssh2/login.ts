@@ -8,7 +8,7 @@ import { ChosenKeysAgent, chooseKeys, publicKeyOf } from '../keys/agent-keys.ts'
 import { type OpenedKey, openKey } from '../keys/private-key.ts';
 
 export interface LoginObserver {
-  /** Called before and after waiting for the operator, because that time does not count for the host. */
+  /** Called before and after waiting for the operator, because that time does not count towards the login timeout. */
   waitingForSecret: (waiting: boolean) => void;
 }
 

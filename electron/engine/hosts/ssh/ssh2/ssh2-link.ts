@@ -73,7 +73,7 @@ export function wrapInboundKey(client: Client): void {
   if (Buffer.isBuffer(decipher._decipherKey)) decipher._decipherKey = createSecretKey(decipher._decipherKey);
 }
 
-/** Tells the signature algorithms that the host announces for logins (RFC 8308). ssh2 does not publish them. */
+/** Reports the signature algorithms that the host announces for logins (RFC 8308). ssh2 does not publish them. */
 export function onLoginAlgorithms(client: Client, tell: (algorithms: readonly string[]) => void): void {
   type Handler = (protocol: unknown, extensions: readonly { name: string; algs?: string[] }[]) => void;
   const handlers = (client as unknown as { _protocol: { _handlers: { EXT_INFO: Handler } } })._protocol._handlers;
@@ -94,7 +94,7 @@ interface InnerClient {
   _sock?: Duplex;
   _resetKA: () => void;
   _protocol: { ping: () => void };
-  /** One for each global request that waits for its answer. They get an Error when the connection ends. */
+  /** One callback for each pending global request. Each is called with an Error when the connection ends. */
   _callbacks: ((failure: Error | boolean) => void)[];
 }
 

@@ -8,7 +8,7 @@ import { judgeSlot } from './judge-slot.ts';
 
 export interface AcceptorAnswer {
   readonly acceptor: AcceptorView;
-  /** What it holds in the requested slots. Missing slots are empty. Without an answer, the list is empty. */
+  /** What the acceptor holds in the requested slots. Missing slots are empty. Without an answer, the list is empty. */
   readonly held: readonly StoredSlot[];
 }
 

@@ -21,9 +21,9 @@ export interface KnownFault {
   readonly endsAtUnixMs: ReadonlyMap<string, number>;
   /** Keyed by node id: older observations say nothing about the fault. */
   readonly changedAtUnixMs: ReadonlyMap<string, number>;
-  /** It certainly began no later than this. Missing: no node has confirmed it yet. */
+  /** The fault certainly began no later than this. Missing: no node has confirmed it yet. */
   readonly heldSinceUnixMs?: number;
-  /** An operator healed it, so it did not expire. */
+  /** An operator healed the fault, so it did not expire. */
   readonly healAsked: boolean;
 }
 
@@ -129,8 +129,8 @@ export interface NodeFaultEvent {
 }
 
 /**
- * Takes the beginning from the first node, and the end from the last, once all have told theirs. Neither can be later
- * than the console saw it: the clock of a host that has just connected is known only roughly.
+ * Takes the start time from the first node and the end time from the last node, once all nodes have reported. Neither
+ * may be later than the console's own observation, because a newly connected host's clock offset is imprecise.
  */
 export function withNodeTimes(
   { view, heldSinceUnixMs = Number.POSITIVE_INFINITY }: KnownFault,
@@ -143,7 +143,7 @@ export function withNodeTimes(
   const isEndReported = view.nodes.every(
     ({ nodeId, state }) => state === 'failed' || ends.some((end) => end.nodeId === nodeId),
   );
-  // A fault that ends the node's process goes on at its host.
+  // A fault that ends the node's process remains active on its host.
   const endsAt =
     isEndReported && view.disables !== 'process' ? ends.map(({ atUnixMs }) => atUnixMs) : [view.endedAtUnixMs];
   return {

@@ -98,7 +98,7 @@ function driveReasons({ verdicts, foundByNodes = [] }: HostFindings): HealthReas
   return reasons;
 }
 
-/** The nodes' findings come with the first sample, and the agent's reading also while they are down. */
+/** Uses both sources: the nodes' findings arrive with the first sample, and the agent reports while nodes are down. */
 function deviceReasons({ hardware, devices = [], foundByNodes = [] }: HostFindings): HealthReason[] {
   const sources = [
     ...devices.map(({ layers, cards }) => [...storageProblems(layers), ...networkProblems(cards)]),

@@ -1,5 +1,6 @@
 /**
- * Reads history from a Prometheus server, in the format of our own. A notice names the metrics that it does not have.
+ * Reads history from a Prometheus server, in the format of Synod's own history. A notice names the metrics that it does
+ * not have.
  */
 import type { HistoryBatch, HistoryQuery } from '../../../../contract/history.ts';
 import { splitSeriesKey, subjectKindOf } from '../../../../contract/metrics.ts';

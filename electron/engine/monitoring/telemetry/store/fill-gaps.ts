@@ -67,7 +67,7 @@ function fillTier(
     )) {
       const kind = kinds.get(subjectId);
       const known = get.get(subjectId, begin)?.['row'] as Uint8Array | undefined;
-      // A console may have seen only a moment of an hour, so an hour takes the peaks of both.
+      // A console may have observed only a small part of an hour, so hourly rows merge the peaks of both sources.
       const isKept = known !== undefined && name !== 'hours';
       if (!kind || (isKept && kind !== 'cluster')) continue;
       const rollup = new Rollup(rowLayoutOf(kind));

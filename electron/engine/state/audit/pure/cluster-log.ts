@@ -20,7 +20,7 @@ export interface LoggedOperation
   readonly signature: NodeStop['signature'];
 }
 
-/** Oldest first. Nothing is later than its arrival, whatever the clock of another console, or a host, says. */
+/** Oldest first. No entry is dated later than its arrival, whatever another console's or a host's clock says. */
 export function operationsIn(log: readonly LocalAuditEntry[]): LoggedOperation[] {
   const operations = log.flatMap(({ entry, sealed, receivedAtUnixMs }) => {
     const { operation, operationId, who, why, result, startedAtUnixMs, endedAtUnixMs } = entry;
@@ -42,7 +42,7 @@ export function operationsIn(log: readonly LocalAuditEntry[]): LoggedOperation[]
   return operations.sort((a, b) => a.startedAtUnixMs - b.startedAtUnixMs);
 }
 
-/** null: it still runs. One whose console was killed ends when that console last vouched for it. */
+/** null: still running. If its console was killed, an operation ends when that console's last keep-alive expires. */
 export function operationEndTime(
   { endedAtUnixMs, activeUntilUnixMs }: Pick<LoggedOperation, 'endedAtUnixMs' | 'activeUntilUnixMs'>,
   nowUnixMs: number,
@@ -52,7 +52,7 @@ export function operationEndTime(
 
 type Order = SharedOperation['nodes'][number] & { readonly kept: LocalAuditEntry };
 
-/** The last stop or start of each node, by node id. A start wins over a stop of the same moment. */
+/** The last stop or start of each node, by node id. A start wins over a stop with the same timestamp. */
 export function lastStopOrStartByNode(log: readonly LocalAuditEntry[]): Map<string, Order> {
   const orders = log.flatMap((kept) => kept.entry.operation?.nodes.map((order) => ({ ...order, kept })) ?? []);
   orders.sort((a, b) => a.atUnixMs - b.atUnixMs || Number(b.isStopped) - Number(a.isStopped));

@@ -27,11 +27,11 @@ const sharedOperationSchema = z.object({
   kind: kindSchema,
   title: nameSchema,
   nodeId: nodeIdSchema.nullable(),
-  /** It was ordered for hosts, which have nodes of the cluster. */
+  /** The operation targets hosts that have nodes of the cluster. */
   isOfHosts: z.boolean(),
-  /** false: it touched nothing, because its goal was already reached or it was refused. */
+  /** false: the operation touched nothing, because its goal was already reached or it was refused. */
   hasEffect: z.boolean(),
-  /** The nodes that it has stopped on purpose, or started. */
+  /** The nodes that the operation has stopped on purpose, or started. */
   nodes: z.array(z.object({ nodeId: nodeIdSchema, isStopped: z.boolean(), atUnixMs: unixMsSchema })).max(MAX_LISTED),
   /** The steps of a drill that have begun to restart a node or to move the leader. */
   moves: z
@@ -43,7 +43,7 @@ const sharedOperationSchema = z.object({
       }),
     )
     .max(MAX_LISTED),
-  /** Its console extends this while it runs. Only counts for an entry without an end. */
+  /** The operation's console keeps extending this deadline. It applies only to an entry without an end. */
   activeUntilUnixMs: unixMsSchema,
 });
 export type SharedOperation = z.infer<typeof sharedOperationSchema>;
@@ -73,14 +73,14 @@ export type SharedAuditEntry = z.infer<typeof sharedAuditEntrySchema>;
 /** An entry in this console's copy of the log. */
 export const localAuditEntrySchema = z.object({
   entry: sharedAuditEntrySchema,
-  /** Its text on the hosts. null: this console has written it, and has not tried to send it yet. */
+  /** The entry's text on the hosts. null: this console wrote the entry, and has not tried to send it yet. */
   sealed: z.object({ line: z.string(), signature: auditSignatureSchema }).nullable(),
-  /** null: this console has written it. */
+  /** null: this console wrote the entry. */
   receivedAtUnixMs: z.number().nullable(),
 });
 export type LocalAuditEntry = z.infer<typeof localAuditEntrySchema>;
 
-/** Their outcome has the digest of the value, from which a short value can be guessed. */
+/** The outcome of these changes contains the digest of the value, from which a short value can be guessed. */
 const WRITES_VALUE = new Set(['keyPut', 'keyRestore']);
 
 export function sharedPartOf(entry: AuditEntry): Omit<SharedAuditEntry, 'clusterId' | 'version' | 'operation'> {
@@ -108,20 +108,20 @@ function cleaned(text: string, maxLength: number): string {
 
 export interface AuditProgress {
   readonly operation: Operation;
-  /** It is about to change a host, or has done so. */
+  /** The operation is about to change a host, or has done so. */
   readonly hasBegun: boolean;
   readonly activeUntilUnixMs: number;
 }
 
 type Member = { readonly nodeId: string; readonly hostId: string };
 
-/** `members`: those of the cluster whose log gets the entry. */
+/** `members`: the members of the cluster whose log gets the entry. */
 export function sharedOperationOf(progress: AuditProgress, members: readonly Member[]): SharedOperation {
   const { operation, hasBegun, activeUntilUnixMs } = progress;
   const { kind, title, nodeId, clusterId, steps, state } = operation;
-  // Its console may be killed before it can tell that the first step has run.
+  // The console may be killed before it can report that the operation's first step has run.
   const mayAct = hasBegun && state === 'running';
-  // One that was refused has no step. One that had nothing to do has succeeded without any.
+  // A refused operation has no steps. An operation with nothing to do also has none, but has succeeded.
   const wasAsked = mayAct || state === 'succeeded' || steps.some((step) => step.startedAtUnixMs !== null);
   return {
     kind,

@@ -1,4 +1,4 @@
-/** What is unfinished about a cluster's certificates, with the way to finish it. Pure. */
+/** What is unfinished about a cluster's certificates, with advice on finishing it. Pure. */
 import type { NodeSample } from '../../../../../cluster-node/shared/contract/calls/sample.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { type ClusterKeysView, renewalRemedy } from '../../../../contract/certificates.ts';
@@ -12,9 +12,9 @@ export interface KeysState extends ClusterKeysView {
   readonly leftOut: readonly string[];
   /** When the newest authority that this console knows became valid. */
   readonly newestSinceUnixMs?: number;
-  /** Missing: this console is in no replacement that it could abandon. */
+  /** Omitted if this console has no rotation that it could abandon. */
   readonly ifAbandoned?: AuthorityAfterAbandon;
-  /** The unfinished replacement is that of the authority, and only that order continues it. */
+  /** The unfinished rotation replaces the CA, and only the same request resumes it. */
   readonly isAuthorityOrdered?: true;
   /** Paths of certificates on this computer that cannot be read. */
   readonly damaged?: readonly string[];
@@ -43,8 +43,8 @@ export function supersededCaAdvice(cluster: string): Advice {
 }
 
 /**
- * A member that trusts only authorities that are newer than all of this console's. Then another console has replaced
- * the authority, and the nodes refuse this one's files. During its own replacement, a console has the newest elsewhere.
+ * A member that trusts only CAs that are newer than all of this console's. Another console has then replaced the CA,
+ * and the nodes reject this console's files. During its own rotation, a console stores the newest CA separately.
  */
 export function memberWithNewerCa<Member extends { readonly sample: Pick<NodeSample, 'certificates'> | null }>(
   members: readonly Member[],

@@ -16,7 +16,7 @@ function configuredOf({ heartbeatMs, electionTimeoutMs, settings = {} }: Configu
   return { heartbeatMs, electionTimeoutMs, settings };
 }
 
-/** An apply or an abandonment removes only `lastApplied`, which makes the notes void. */
+/** An apply or an abandonment removes only `lastApplied`, which invalidates `pendingSettings`. */
 function notesOf({ lastApplied, pendingSettings }: WithSettings) {
   return (lastApplied && pendingSettings) ?? { shared: [], conflicts: [] };
 }
