@@ -45,7 +45,7 @@ export interface AdminParts extends AcceptorSources {
   readonly glance: () => BriefNodeSample;
   readonly port: Pick<NodePort, 'meter' | 'machine'>;
   readonly serving: Pick<ServingMonitor, 'unwatchBroken'>;
-  /** null: the cluster takes none. */
+  /** null: the cluster takes no scheduled backups. */
   readonly backups: { readonly test: AdminHandlers['testBackup'] } | null;
 }
 

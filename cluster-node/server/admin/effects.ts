@@ -13,7 +13,7 @@ const PERIOD_MS = 100;
 
 /** Holds the faults that outlast this process. */
 export interface DowntimePort {
-  /** Makes the following processes of this node keep the lease. Throws if it cannot. */
+  /** Saves the fault's lease for this node's next processes. Throws on failure. */
   arm(lease: NodeFaultLease): void;
   /** Ends this process soon, so that another one is started at once. */
   endProcess(signal: 'SIGTERM' | 'SIGKILL'): void;
@@ -24,7 +24,7 @@ export interface FaultTargets {
   readonly clients: Pick<ClientFilter, 'add'>;
   readonly gate: DiskFaultGate;
   readonly downtime: DowntimePort;
-  /** From 0 up to 1. */
+  /** Returns a number in [0, 1). */
   readonly random: () => number;
 }
 
@@ -39,7 +39,7 @@ interface Grip extends FaultTargets {
   readonly drops: () => boolean;
 }
 
-/** Returns null if it has passed the lease on to the downtime. */
+/** Returns the function that undoes the effect, or null if `DowntimePort` has taken over the lease. */
 type Effect<F> = (fault: F, grip: Grip) => (() => void) | null;
 
 const effects: { readonly [K in NodeFault['kind']]: Effect<FaultOf<K>> } = {
@@ -104,7 +104,7 @@ function endingWith(signal: 'SIGTERM' | 'SIGKILL'): Effect<NodeFault> {
 }
 
 /**
- * Throttles the main thread as a cgroup's CPU quota does: it runs for a share of each period and stands still for the
+ * Throttles the main thread as a cgroup's CPU quota does: it runs for a share of each period and pauses for the
  * rest. It sleeps instead of spinning, so other programs on the host lose nothing.
  * Returns the function that ends it.
  */
@@ -113,7 +113,7 @@ function starveCpu(cpuRatio: number, bites: () => boolean): () => void {
   const timer = setTimeout(() => {
     if (!bites()) return;
     Atomics.wait(neverNotified, 0, 0, PERIOD_MS * (1 - cpuRatio));
-    // Sockets get their turn first, even if other timers use up the share.
+    // Sockets are served first, even if other timers use up the share.
     setImmediate(() => timer.refresh());
   }, PERIOD_MS * cpuRatio);
   return () => clearTimeout(timer);

@@ -20,7 +20,7 @@ import { LineSplitter } from './line-splitter.ts';
 
 const MAX_LINE_BYTES = 1 << 20;
 const MAX_UNREAD_BYTES = 4 << 20;
-/** The agent opens one for each call; several consoles may be connected. */
+/** The agent opens a connection for each call; several consoles may be connected. */
 const MAX_CONNECTIONS = 64;
 /** Longer than any call takes, so that forgotten connections do not lock out others. */
 const IDLE_MS = 60_000;

@@ -1,4 +1,4 @@
-/** Judges the certificates that TLS has verified at the client port, and again whenever the node's trust changes. */
+/** Checks the certificates that TLS has verified at the client port, and again whenever the node's trust changes. */
 import type { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
@@ -8,7 +8,7 @@ import { parseCertificates, isSignedByAny, presentedChainOf, type TlsPems } from
 import { commonNameOf } from './caller.ts';
 import type { OnRefusedHandshake } from './refused-handshakes.ts';
 
-/** The returned function says whether a new connection stays. One that is refused, then or later, is closed. */
+/** The returned function says whether to admit a connection. Connections refused then or later are closed. */
 export function createTlsAdmission(texts: TlsPems, onRefused: OnRefusedHandshake): (socket: TLSSocket) => boolean {
   const open = new Set<TLSSocket>();
   let trust = parsedTrust(texts);

@@ -16,7 +16,7 @@ import type { GrpcCall, UnaryMethod } from './grpc-server.ts';
 import type { NodePort } from './port.ts';
 import type { AuthTokens } from './tokens.ts';
 
-/** bcrypt ignores the bytes after these. */
+/** bcrypt ignores any further bytes. */
 const MAX_PASSWORD_BYTES = 72;
 /** Up to cost 15. Each step doubles the time for which one login holds up the others. */
 const BCRYPT_HASH = /^\$2[aby]\$(0[4-9]|1[0-5])\$[./A-Za-z0-9]{53}$/;
@@ -132,13 +132,13 @@ function roleList(auth: AuthStore, caller: ApiCaller) {
   return { roles: auth.roles.sortedNames() };
 }
 
-/** Users may look at themselves. */
+/** Users may read their own account. */
 function userGet(auth: AuthStore, caller: ApiCaller, { name }: pb.AuthUserGetRequest) {
   if (caller.user() !== name) caller.require(rootOnly);
   return { roles: auth.users.get(name)?.roles ?? throwEtcdError(authErrors.userNotFound) };
 }
 
-/** Users may look at their own roles. */
+/** Users may read their own roles. */
 function roleGet(auth: AuthStore, caller: ApiCaller, { role }: pb.AuthRoleGetRequest) {
   if (!auth.users.get(caller.user() ?? '')?.roles.includes(role)) caller.require(rootOnly);
   return { perm: auth.roles.get(role)?.permissions.map(etcdPermission) ?? throwEtcdError(authErrors.roleNotFound) };

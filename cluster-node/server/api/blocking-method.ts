@@ -16,7 +16,7 @@ interface PatientCall extends Pick<BidiStream, 'counted'> {
   readonly onWait: () => void;
 }
 
-/** `answer` runs when it is the client's turn. */
+/** `answer` runs when fair sharing admits the call. */
 export function blockingMethod<Request, Response>(
   sharing: Pick<FairSharing, 'takeSeats'>,
   codecs: {
@@ -55,7 +55,7 @@ export function blockingMethod<Request, Response>(
   };
 }
 
-/** For a conversation with a single request. The request is charged to the budget until the call ends. */
+/** For a streaming call with a single request. The request is charged to the budget until the call ends. */
 export function singleRequestHandler(
   speaker: BidiStream,
   hear: (request: Uint8Array) => void,

@@ -1,7 +1,7 @@
 export interface BudgetAccount {
   /** The used share, 0 to 1, of this budget or of a parent, whichever is fuller. */
   readonly usedRatio: number;
-  /** Less than a quarter is free, and this holder should leave it to others. */
+  /** Less than a quarter is free, and this holder should leave the rest to others. */
   readonly isScarce: boolean;
   /** Returns false and takes nothing if there is no room. */
   take(amount: number): boolean;

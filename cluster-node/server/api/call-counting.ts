@@ -9,15 +9,15 @@ import type { ClientConnection } from './client-connection.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
 
 export const RENEWAL_METHOD = 'Lease/LeaseKeepAlive';
-/** The conversations that give up a lock or a leadership. */
+/** The streaming calls that give up a lock or a leadership. */
 const RELEASE_METHODS = new Set(['Lock/Unlock', 'Election/Resign']);
-/** Neither a block nor a shortage of memory stops these conversations, because locks and leases depend on them. */
+/** Neither a block nor a shortage of memory stops these calls, because locks and leases depend on them. */
 export const isEssentialMethod = ({ name }: MethodMeter) => name === RENEWAL_METHOD || RELEASE_METHODS.has(name);
 /** A client's library opens this stream by itself, so it counts as a probe. */
 export const HEALTH_WATCH_PATH = '/grpc.health.v1.Health/Watch';
-/** The header hides no other call. */
+/** The only method that the probe header can exclude from the counts. */
 const PROBED_METHOD = 'Cluster/MemberList';
-/** The other conversations have one request and one answer, which may take long. */
+/** The other streaming calls have one request and one answer, which may take long. */
 const conversationTypes: Readonly<Record<string, MethodType>> = {
   '/etcdserverpb.Watch/Watch': 'bidi_stream',
   '/etcdserverpb.Lease/LeaseKeepAlive': 'bidi_stream',
@@ -27,7 +27,7 @@ const conversationTypes: Readonly<Record<string, MethodType>> = {
 
 export type BeginCall = (path: string, headers: RequestHeaders, caller: ApiCaller) => CountedCall;
 
-/** Returns a function for each new connection, whose result begins the counting of its calls. */
+/** Returns a function to call for each new connection. Its result starts the counting of each call. */
 export function countCalls(
   meter: ClientMeter,
   { methods, streams, conversations }: Record<'methods' | 'streams' | 'conversations', ReadonlyMap<string, unknown>>,

@@ -41,7 +41,7 @@ export type CallerResolver = (headers: RequestHeaders) => ApiCaller;
 /** For the requests of one connection. */
 export function createCallerResolver(socket: Socket, node: Pick<Connection, 'port' | 'tokens'>): CallerResolver {
   const name = commonNameOf(socket);
-  // A socket that has closed no longer tells its address.
+  // A socket that has closed no longer reports its address.
   const address = isLocalSocket(socket) ? '' : remoteAddressOf(socket);
   const certificate = name.slice(0, MAX_NAME_LENGTH) || null;
   let last: { user: string | null; author: AuthorText } | undefined;
@@ -65,13 +65,13 @@ export function createCallerResolver(socket: Socket, node: Pick<Connection, 'por
   };
 }
 
-/** What a console says of a change. */
+/** The details that a console attaches to a change in the request headers. */
 function namedIn(headers: RequestHeaders) {
   const read = (header: string, length: number) => unescape(headers.get(header) ?? '').slice(0, length) || undefined;
   return { operator: read(OPERATOR_HEADER, MAX_OPERATOR_LENGTH), why: read(REASON_HEADER, MAX_REASON_LENGTH) };
 }
 
-/** A client may ask to be told when there is no leader (clientv3.WithRequireLeader). */
+/** A client may ask for an error when there is no leader (clientv3.WithRequireLeader). */
 export function needsLeader(headers: RequestHeaders): boolean {
   return headers.get('hasleader') === 'true';
 }

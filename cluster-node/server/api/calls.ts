@@ -80,7 +80,7 @@ const unavailable: Record<NodeUnavailableError['reason'], EtcdError> = {
   stopping: etcdErrors.stopped,
 };
 
-/** A client must not read these as "it did not happen". */
+/** A client must not take these errors to mean that its write did not happen. */
 const outcomeUnknown: Record<NodeUnavailableError['reason'], EtcdError> = {
   busy: etcdErrors.timeout,
   slowDisk: etcdErrors.timeout,

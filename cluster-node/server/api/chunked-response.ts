@@ -1,4 +1,4 @@
-/** An answer that is too large to build at once. Each piece is made when the client has taken the one before. */
+/** A response that is too large to build at once. Each chunk is built when the client has read the previous chunk. */
 import { scheduleStep } from './later-steps.ts';
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 
@@ -8,12 +8,12 @@ export interface ResponseContent {
   readonly bytes: number;
   readonly protobuf: () => Iterator<Buffer, void>;
   readonly json: () => Iterator<Buffer, void>;
-  /** Frees what the pieces are made from. */
+  /** Frees the data from which the chunks are built. */
   readonly close: () => void;
 }
 
 export interface ResponseSink {
-  /** The sink calls `ChunkedResponse.onDrained` when the piece has left. */
+  /** The sink calls `ChunkedResponse.onDrained` when the chunk has been sent. */
   readonly write: (chunk: Buffer) => void;
   readonly end: () => void;
   readonly fail: (error: unknown) => void;
@@ -22,7 +22,7 @@ export interface ResponseSink {
 export class ChunkedResponse {
   readonly #content: ResponseContent;
   #sending: { readonly chunks: Iterator<Buffer, void>; readonly sink: ResponseSink } | null = null;
-  /** Pieces share their memory, so a second step would overwrite the piece that the first one has written. */
+  /** Chunks share one buffer, so a second step would overwrite the chunk of the first step. */
   #isStepDue = false;
 
   constructor(content: ResponseContent) {

@@ -37,14 +37,14 @@ interface Application {
 export interface ClientAccount extends KeyedClient {
   readonly share: Share;
   readonly application: Application;
-  /** The connections that have used it. It is dropped with the last. */
+  /** The number of open connections that have used this account. The account is dropped with the last of them. */
   references: number;
   /** The connections whose latest request was this client's. */
   connections: number;
   connectionsInUse: number;
   watches: number;
   isKubernetes: boolean;
-  /** It has sent a request other than a probe. */
+  /** The client has sent a request other than a probe. */
   hasCalled: boolean;
 }
 

@@ -13,13 +13,13 @@ export const STREAM_BUDGET_SHARE = 0.5;
 /** A leaked connection has usually carried a login and one request. */
 const MAX_CALLS_OF_UNUSED = 2;
 
-/** What the requests of one client on one connection draw from. */
+/** The budgets for the requests of one client on one connection. */
 export interface ClientAllowance {
   /** For memory that a stream holds until it is closed. */
   readonly budget: BudgetAccount;
   /** The part of `budget` for memory that the client may hold indefinitely. */
   readonly lasting: BudgetAccount;
-  /** Schedules the messages of its conversations. */
+  /** Schedules the messages of the client's streaming calls. */
   readonly timeSlices: TimeSliceQueue;
 }
 
@@ -29,7 +29,7 @@ export class ClientConnection {
   /** Belongs to the client that sent the latest request. */
   current: Binding;
   renewsLeases = false;
-  /** It has been reused, or has carried a watch or another long call. */
+  /** The connection has been reused, or has carried a watch or another long call. */
   isInUse = false;
   /** False if its client has used up its share of the connections. */
   readonly isWithinShare: boolean;

@@ -21,12 +21,12 @@ interface Limit {
   /** A token bucket that holds the requests of one second. */
   tokens: number;
   filledAtMs: number;
-  /** Its next tokens belong to delayed requests, which new requests must not overtake. */
+  /** The bucket's next tokens belong to delayed requests, which new requests must not overtake. */
   isReserved: boolean;
   readonly delayed: RecentCount;
   readonly failed: RecentCount;
   isInUse: boolean;
-  /** When each peer has last used it, by member slot. */
+  /** When each peer has last used this limit, by member slot. */
   readonly peers: Map<number, number>;
 }
 
@@ -43,14 +43,14 @@ export class ClientLimits {
     this.#onChange = onChange;
   }
 
-  /** It replaces the known order even if that came from a console whose clock is ahead. */
+  /** Replaces the known limit request, even if that request came from a console whose clock is ahead. */
   set(order: LimitRequest): void {
     const known = this.#limits.get(order.client)?.order;
     const isRepeated = known?.version === order.version && known.rate === order.rate && known.ttlMs === order.ttlMs;
     if (!isRepeated) this.merge([{ ...order, version: Math.max(order.version, (known?.version ?? 0) + 1), ageMs: 0 }]);
   }
 
-  /** Returns true if an order was new. */
+  /** Returns true if a limit request was new. */
   merge(orders: AgedLimitRequests): boolean {
     const nowMs = this.#nowMs();
     const news = orders.filter(
@@ -130,7 +130,7 @@ export class ClientLimits {
     return nowMs < this.#lastEndMs && this.#limitsOf(client, nowMs).some(({ order }) => order.rate === 0);
   }
 
-  /** The limits that requests have met since the last call. */
+  /** The limits that have applied to a request since the last call. */
   takeInUse(): string[] {
     const used = [...this.#limits.values()].filter(({ isInUse }) => isInUse);
     for (const limit of used) limit.isInUse = false;
@@ -180,7 +180,7 @@ class RecentCount {
 const isExhausted = ({ tokens, isReserved }: Limit) => tokens < 1 || isReserved;
 const endOf = ({ setAtMs, order }: Limit) => setAtMs + order.ttlMs;
 
-/** Orders with the same version are ranked too, so that all nodes keep the same one. */
+/** Limit requests with the same version are ranked too, so that all nodes keep the same request. */
 function supersedes(order: LimitRequest, known: LimitRequest | undefined): boolean {
   return !known || (order.version - known.version || known.ttlMs - order.ttlMs || order.rate - known.rate) > 0;
 }

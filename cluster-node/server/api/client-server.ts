@@ -58,7 +58,7 @@ import { AuthTokens } from './tokens.ts';
 import { watchMethods } from './watch-service.ts';
 import { writeIfUnchangedMethod } from './write-unchanged.ts';
 
-/** A blocked client keeps these, because it would otherwise reconnect without end and never see the refusal. */
+/** A blocked client keeps this many connections, or it would reconnect endlessly and never see the refusal. */
 const BLOCKED_CONNECTIONS = 8;
 
 export type ClientTls = TlsPems;
@@ -66,7 +66,7 @@ export type ClientTls = TlsPems;
 export interface ClientServer {
   /** For counting and limiting its connections. */
   readonly listener: Server;
-  /** For injected faults. The unix socket is not behind it. */
+  /** Applies injected faults. The unix socket bypasses this filter. */
   readonly filter: ClientFilter;
   readonly sharing: FairSharing;
   /** Resolves with the port once it accepts connections; 0 asks for any. Rejects if the address is unavailable. */
@@ -91,7 +91,7 @@ const LISTEN_BACKLOG = 65_535;
  * A host's OpenSSL configuration may prefer P-384, which adds a round trip and doubles the cost of a handshake.
  */
 const KEY_EXCHANGE_GROUPS = '?X25519MLKEM768:?SecP384r1MLKEM1024/?X25519:P-256:P-384:P-521';
-/** More parts wait for the end of a connection than Node expects. */
+/** A connection's end has more listeners than Node.js allows without a warning. */
 const MAX_SOCKET_LISTENERS = 20;
 /** Number of checks for stalled streams within `stalledMs`. */
 const STALL_ROUNDS = 4;
@@ -123,7 +123,7 @@ export const defaultClientBounds: ClientBounds = {
   stalledMs: 10_000,
   connections: DEFAULT_MAX_CONNECTIONS,
   newcomers: 1024,
-  // As long as gRPC's clients wait. Closing the handshakes of a slow crowd would only make it repeat them.
+  // Matches the wait of gRPC's clients. Closing slow handshakes under load would only make clients repeat them.
   newcomerMs: 20_000,
   progressMs: DEFAULT_WATCH_PROGRESS_MS,
   maxTxnOps: DEFAULT_TXN_OPS,

@@ -30,7 +30,7 @@ export function leasedKeys({ machine }: Pick<NodePort, 'machine'>, id: bigint) {
   return { count: keys?.size ?? 0, prefix: first === undefined ? null : prefixOfKey(Buffer.from(first, 'latin1')) };
 }
 
-/** Call it before the end of the lease is proposed, and the result afterwards. A renewal may still save the lease. */
+/** Call this before proposing the lease's end, and the returned function afterwards. A renewal may still save it. */
 export function prepareExpiryEvent(port: Pick<NodePort, 'machine' | 'meter'>, id: bigint): () => void {
   const { prefix } = leasedKeys(port, id);
   const client = prefix === null ? null : leaseOwner(port, id);

@@ -11,10 +11,10 @@ export class FairBudget implements BudgetAccount {
   readonly #capacity: number;
   readonly #multiple: number;
   readonly #parent: FairBudget | null;
-  /** The number of its parts that hold something. */
+  /** The number of sub-budgets that are in use. */
   #holders = 0;
 
-  /** A part that is alone leaves `1 / (multiple + 1)` of the capacity free. */
+  /** A sole active sub-budget leaves `1 / (multiple + 1)` of the capacity free. */
   constructor(capacity: number, multiple: number, parent: FairBudget | null = null) {
     this.#capacity = Math.floor(capacity);
     this.#multiple = multiple;
@@ -34,7 +34,7 @@ export class FairBudget implements BudgetAccount {
     return this.usedRatio > 0.75 && this.isHeavy;
   }
 
-  /** It holds at least half as much as the average holder beside it, and so does its parent. */
+  /** Whether this budget holds at least half the average of its siblings, and the same is true of its parent. */
   get isHeavy(): boolean {
     const parent = this.#parent;
     return parent === null || (this.held > 0 && 2 * this.held * parent.#holders >= parent.held && parent.isHeavy);

@@ -1,4 +1,4 @@
-/** A queue that serves applications in turn, the clients of each application in turn, and each client's items in order. */
+/** A queue that serves applications round-robin, their clients round-robin, and each client's items in order. */
 import { applicationOf } from '../../shared/contract/clients/client-calls.ts';
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 
@@ -18,7 +18,7 @@ export class FairQueue<Item> {
     return this.#applications.get(applicationOf(client))?.get(key)?.[0];
   }
 
-  /** The remaining items keep their turns. `isRemoved` must not change the queue. */
+  /** The remaining items keep their order. `isRemoved` must not change the queue. */
   removeIf(isRemoved: (item: Item) => boolean): void {
     for (const [application, clients] of this.#applications) {
       for (const [key, items] of clients) {
@@ -46,7 +46,7 @@ export class FairQueue<Item> {
     return undefined;
   }
 
-  /** Takes the oldest item of one client, which uses up that client's turn. */
+  /** Takes the oldest item of one client, and moves that client to the back of the queue. */
   shiftOf({ key, client }: KeyedClient): Item | undefined {
     return this.#take(applicationOf(client), key);
   }

@@ -54,7 +54,7 @@ export class FairSharing {
   readonly #renewalPace = new RenewalPace();
   /** A renewal of no lease changes nothing, and is decided after the writes that the leader already has. */
   readonly #barriers: LeaseRenewals;
-  /** Up to two clients since the last report to the peers. */
+  /** Up to two of the clients that were active since the last report to the peers. */
   readonly #active = new Set<string>();
   /** When each peer last reported a client's write, by member slot. */
   readonly #writingPeers = new Map<number, number>();
@@ -269,9 +269,9 @@ interface QueuedCall {
 }
 
 /**
- * Without a leader, a write that does not wait for one leaves the queue, so that its method fails it at once. The others
- * stay, or the next leader would begin with all of them as its backlog.
- * While the disk is backlogged, the running requests do not finish, so all queued ones are sent to another node.
+ * Without a leader, a write that does not wait for a leader leaves the queue, so that its method fails it at once. The
+ * others stay, or the next leader would begin with all of them as its backlog. While the disk is backlogged, the
+ * running requests do not finish, so all queued requests are sent to another node.
  */
 function queued(
   lane: RequestLane,

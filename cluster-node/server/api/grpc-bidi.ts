@@ -67,7 +67,7 @@ const UNSENT_BYTES = 256;
  * `lastingRoom`.
  */
 const SMALL_BYTES = 12 * 1024;
-/** A longer tail gets frames of its own. */
+/** A longer message tail is sent in separate frames instead of being copied. */
 const COPIED_BYTES = 2048;
 const NO_TAIL = new Uint8Array(0);
 

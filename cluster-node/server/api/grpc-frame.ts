@@ -24,7 +24,7 @@ export class MalformedRequestError extends GrpcError {
   }
 }
 
-/** The status that a call ends with. Any other error than a GrpcError is an internal one. */
+/** The status that a call ends with. Any error other than a GrpcError becomes an internal error. */
 export function grpcStatusOf(error: unknown): EtcdError {
   const message = error instanceof Error ? error.message : String(error);
   if (error instanceof MalformedRequestError) return { code: error.code, message, isMalformed: true };
@@ -74,7 +74,7 @@ export class FrameReader {
     this.#maxMessageBytes = maxMessageBytes;
   }
 
-  /** They occupy at most twice this much memory, however they arrived. */
+  /** The unread bytes occupy at most twice this much memory, however they arrived. */
   get unreadBytes(): number {
     return this.#unread.length;
   }
@@ -120,7 +120,7 @@ export class FrameReader {
     this.#unread = this.#memory.subarray(0, this.#unread.length);
   }
 
-  /** Infinity if its length prefix is incomplete. */
+  /** Infinity if the next message's length prefix is incomplete. */
   #endOfNext(): number {
     const unread = this.#unread;
     if (unread.length < PREFIX_BYTES) return Infinity;

@@ -71,14 +71,14 @@ export interface GrpcService {
   readonly beginCall: BeginCall;
   /** Returns why a call with these headers is refused outright, or null. */
   readonly refuse: (headers: RequestHeaders) => EtcdError | null;
-  /** `beginCall` makes the allowance of the call's client the current one. */
+  /** `beginCall` sets `current` to the allowance of the call's client. */
   readonly connection: { readonly current: ClientAllowance; readonly areConnectionsScarce?: boolean };
 }
 
 /** Approximate overhead of a stream besides large bodies, and of a chunk besides its bytes. */
 const STREAM_BYTES = 16 * 1024;
 const CHUNK_BYTES = 256;
-/** Overhead of an idle conversation. Its messages are charged separately. */
+/** Overhead of an idle bidirectional stream. Its messages are charged separately. */
 const CONVERSATION_BYTES = 4 * 1024;
 /** Largest request for a stream of answers; the stream's own share of the budget covers it. */
 const SMALL_REQUEST_BYTES = 4 * 1024;
@@ -306,7 +306,7 @@ function beyondSmall(answerBytes: number): number {
   return Math.max(0, answerBytes - SMALL_ANSWER_BYTES);
 }
 
-/** In the trailers, or as a response of headers only ("Trailers-Only"). */
+/** Sends the status in the trailers, or as a response of headers only ("Trailers-Only"). */
 function endWithStatus(stream: Http2Stream, counted: CountedCall, error: EtcdError): void {
   counted.failed(error);
   if (!stream.isOpen) return;

@@ -1,6 +1,6 @@
 /**
  * A gRPC call with one request and a stream of answers, pulled from the source only as fast as the client reads. The
- * source is never polled while an earlier answer is queued, or twice in one turn of the event loop.
+ * source is never polled while an earlier answer is queued, or twice in one iteration of the event loop.
  */
 
 import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
@@ -13,7 +13,7 @@ import type { Http2Stream, StreamListener } from './http2/stream.ts';
 export interface ResponseSource {
   /** An answer is valid until the next is requested. */
   readonly next: () => Uint8Array | null;
-  /** A figure that changes when the node has worked for others. */
+  /** A counter that changes whenever the node has done work for other calls. */
   readonly otherWork: () => number;
   readonly close: () => void;
 }
@@ -38,7 +38,7 @@ export interface StreamingParts {
   readonly maxMessageBytes: number;
 }
 
-/** The pause after work for others. An answer takes about a millisecond, so a busy node gives it a third of its time. */
+/** The pause after other work. A response takes about 1 ms, so a busy node gives the stream a third of its time. */
 const YIELD_MS = 2;
 
 export class StreamingCall implements StreamListener {

@@ -1,7 +1,7 @@
 /**
  * Checks permissions before every method, whether it is called by gRPC or through the gateway. A method needs root
- * unless it is listed here, so a new one is closed by default. A call whose token is newer than this node's state waits
- * until the node has caught up. A node that may not serve answers only what its operator needs.
+ * unless it is listed here, so a new method is restricted by default. A call whose token is newer than this node's
+ * state waits until the node has caught up. A node that may not serve answers only what its operator needs.
  */
 import { LOCAL_SNAPSHOT_METHOD } from '../../shared/contract/cluster/snapshot-preamble.ts';
 import { rootOnly } from '../../kv/admin/rights.ts';
@@ -12,7 +12,7 @@ import type { GrpcService, UnaryMethod } from './grpc-server.ts';
 import type { StreamingMethod } from './grpc-stream.ts';
 import type { NodePort } from './port.ts';
 
-/** These check permissions themselves, because the request decides what is needed. */
+/** These methods check permissions themselves, because the request decides what is needed. */
 const SELF_CHECKING = [
   '/etcdserverpb.KV/',
   '/etcdserverpb.Watch/',
@@ -29,7 +29,7 @@ const OPEN = new Set([
   '/grpc.health.v1.Health/Check',
   '/grpc.health.v1.Health/Watch',
 ]);
-/** These show what is wrong with a node, and save what only it has. */
+/** These methods diagnose a node, and back up data that only this node has. */
 const FOR_OPERATORS = [
   '/etcdserverpb.Maintenance/Alarm',
   '/etcdserverpb.Maintenance/Hash',

@@ -17,7 +17,7 @@ const SERVICES = new Set(['', 'etcdserverpb.Health']);
 /** How often the status is compared with the one that the watchers were sent. */
 const POLL_MS = 100;
 
-/** False for a node that is removed or shut. It receives no more changes. */
+/** False for a node that is removed or has stopped serving clients. Such a node receives no more changes. */
 export function isInService({ members, self, isShut }: NodePort): boolean {
   return !isShut && members.some(({ memberSlot }) => memberSlot === self.memberSlot);
 }

@@ -1,13 +1,13 @@
 /**
- * Runs the steps of all long reads in turn, for at most a millisecond in each turn of the event loop. So heartbeats and
- * small calls wait no longer for a thousand lists than for one.
+ * Runs the steps of all long reads round-robin, for at most a millisecond in each iteration of the event loop. So
+ * heartbeats and small calls wait no longer for a thousand lists than for one.
  */
 import type { WorkSteps } from '../../kv/steps.ts';
 import { FairQueue, NO_CLIENT } from './fair-queue.ts';
 
 /**
- * A put needs four or five turns of the event loop, and waits in each. So reads get only as long as the node's other work
- * took since their last turn, within these limits.
+ * A put needs four or five iterations of the event loop, and waits in each. So reads get only as long as the node's
+ * other work took since their last time slice, within these limits.
  */
 const MIN_SLICE_MS = 0.1;
 const MAX_SLICE_MS = 1;
@@ -16,7 +16,7 @@ const waiting = new FairQueue<() => void>();
 let isSliceDue = false;
 let askedAtMs = 0;
 
-/** `step` must not throw. Its `owner` takes turns with the other clients. */
+/** `step` must not throw. Steps are scheduled round-robin by their `owner`. */
 export function scheduleStep(step: () => void, owner = NO_CLIENT): void {
   waiting.push(owner, step);
   if (!isSliceDue) scheduleSlice();

@@ -8,7 +8,7 @@
 import type { LeaseRenewals as Renewed } from '../../kv/execute.ts';
 import type { NodePort, Requester } from './port.ts';
 
-/** How long renewals wait for a proposal before them that is not answered. */
+/** How long renewals wait for the previous proposal to be answered. */
 const PATIENCE_MS = 100;
 const LEASES_AT_ONCE = 10_000;
 const PROPOSAL_MS = 7000;
@@ -32,7 +32,7 @@ export class LeaseRenewals {
   readonly #port: NodePort;
   readonly #by: Requester;
   readonly #isCrowded: () => boolean;
-  /** Not proposed yet. */
+  /** The renewals that have not been proposed yet. */
   #next: Batch | null = null;
   /** The proposal that `#next` waits for. */
   #awaited: Batch | null = null;

@@ -6,7 +6,7 @@ import type { NodePort } from './port.ts';
 
 /** An application whose leases take this share of the quota is reported. */
 const EXCESSIVE_RATIO = 0.25;
-/** It is granted no more leases while the database takes this share of the quota. */
+/** Such an application is granted no more leases while the database takes this share of the quota. */
 const NEARLY_FULL_RATIO = 0.85;
 const RECOUNT_MS = 250;
 
@@ -33,7 +33,7 @@ export class ClientLeaseQuotas {
     return !this.#excessive.keys.has(key);
   }
 
-  /** Only the leases. */
+  /** What each client holds, counting only leases. */
   holdings(): ClientResourceUse[] {
     const { machine, quotaBytes } = this.#port;
     const grantors = [...machine.leases.grantors.values()].flatMap((grantor) => {

@@ -1,6 +1,7 @@
 /**
  * Applies the operator's limits to calls. A request above the rate waits, and is refused only when its deadline is near
- * or the queue is full. A release passes at once, even a block: other clients wait for the lock that it frees.
+ * or the queue is full. A request that releases a lock passes at once, even from a blocked client: other clients wait
+ * for that lock.
  */
 import type { CountedCall } from '../../monitoring/metrics/clients/counted-call.ts';
 import { isEssentialMethod } from './call-counting.ts';
@@ -18,9 +19,9 @@ import type { NodePort } from './port.ts';
 
 /** A client that retries without a pause would otherwise load the node as much with refusals as with requests. */
 const REFUSAL_DELAY_MS = 1000;
-/** A delayed request keeps this much of its time to run, or a quarter. One that timed out would have an unknown outcome. */
+/** A delayed request keeps this long, or a quarter of its timeout, to run: timing out leaves the outcome unknown. */
 const RUN_MS = 500;
-/** The least that a waiting request is charged, which bounds their number. */
+/** The minimum charge for a waiting request, which limits the number of waiting requests. */
 const MIN_WAITER_BYTES = 16 * 1024;
 /** A release that keeps failing, for example on its comparison, would otherwise be an unlimited write. */
 const ATTEMPTS_PER_KEY = { max: 3, perMs: 60_000 };
@@ -41,7 +42,7 @@ interface LimitedCall {
   readonly caller: ApiCaller;
   readonly counted: CountedCall;
   readonly deadlineMs: number;
-  /** The memory that it holds while it waits. Infinity: it cannot wait. */
+  /** The memory that the request holds while it waits. Infinity: it cannot wait. */
   readonly bytes: number;
 }
 
@@ -50,7 +51,7 @@ export class RateLimitGate {
   readonly #queue: RateLimitQueue;
   readonly #attempts = new Allowance(ATTEMPTS_PER_KEY);
   readonly #retries = new Allowance(RETRIES_PER_CLIENT);
-  /** Invariant: these have not begun, so they cover every write that precedes a request which joins them. */
+  /** Invariant: these read barriers have not begun, so they cover all writes before any request that joins them. */
   readonly #nextBarriers = new Map<ApiCaller['isPatient'], Promise<void>>();
 
   constructor(parts: GateParts) {

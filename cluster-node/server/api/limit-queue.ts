@@ -10,7 +10,7 @@ import { FairBudget } from './fair-budget.ts';
 
 const TICK_MS = 25;
 
-/** `refused`: its time is up, the queue is full, or its client is blocked or gone. `closed`: the node is stopping. */
+/** `refused`: the wait timed out, the queue is full, or the client is blocked or gone. `closed`: the node stops. */
 export type WaitResult = 'admitted' | 'refused' | 'closed';
 
 export interface QueuedRequest {

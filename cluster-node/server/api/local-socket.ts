@@ -13,7 +13,7 @@ export function isLocalSocket(socket: Socket): boolean {
   return accepted.has(socket);
 }
 
-/** The caller holds the data folder's lock, so an existing socket is that of a dead process. Rejects with the system's error. */
+/** An existing socket is stale, since the caller holds the data folder's lock. Rejects with the system's error. */
 export async function listenLocally(path: string, onSocket: (socket: Socket) => void): Promise<Server> {
   if (lstatSync(path, { throwIfNoEntry: false })?.isSocket()) rmSync(path);
   const server = createServer((socket) => {

@@ -53,9 +53,9 @@ export class LockQueue {
   }
 
   /**
-   * Resolves once the caller's place is first in the queue. An abort gives up the place if it is still waiting. A lease
-   * that already has a place keeps it, with the new `value` if there is one. Throws GrpcError.
-   * `onPlaced` is called when the place is written and only waiting remains.
+   * Resolves once the caller's key is first in the queue. An abort removes the key if it is still waiting. A lease that
+   * already has a key keeps its position, with the new `value` if given. Throws GrpcError. `onPlaced` is called when
+   * the key is written and only waiting remains.
    */
   async enter(
     { name, lease, value }: { name: Uint8Array; lease: bigint; value?: Uint8Array },
@@ -78,13 +78,13 @@ export class LockQueue {
       if (known && value && Buffer.compare(known.value, value) !== 0) await this.proclaim(place, value);
       onPlaced?.();
       const hasWaited = await this.#waitForLock(name, createRevision, signal);
-      // A lagging node may see the caller's turn come although the lease has since ended and another client holds the
+      // On a lagging node the caller may seem to be first, although its lease has ended and another client has the
       // lock.
       if (hasWaited) await this.catchUp();
       signal.throwIfAborted();
     } catch (error) {
-      // If the lease was granted here, a retry gets a new one and would wait behind this key. So the key is deleted,
-      // or else the client is told that the outcome is unknown.
+      // If the lease was granted here, a retry gets a new lease and would wait behind this key. So the key is deleted,
+      // or else the client is informed that the outcome is unknown.
       if (lease === 0n) await this.#cleanUp(deletionOf(key, createRevision)).catch(() => failAfterWrite(error));
       else await this.#stopWaiting(name, place).catch(() => undefined);
       throw error;
@@ -94,7 +94,7 @@ export class LockQueue {
     return place;
   }
 
-  /** Changes the value of a place that is still held. Throws GrpcError. */
+  /** Changes the value of a key that is still in the queue. Throws GrpcError. */
   async proclaim({ key, createRevision, lease }: LockWaiter, value: Uint8Array): Promise<void> {
     const { succeeded } = await this.txn({
       compare: [createdAt(key, createRevision)],
@@ -104,7 +104,7 @@ export class LockQueue {
     if (!succeeded) throwEtcdError({ code: grpcCode.unknown, message: 'election: not leader' });
   }
 
-  /** Whether the place was still held. */
+  /** Leaves the queue. Returns whether the key was still in it. */
   async leave({ key, createRevision }: Pick<LockWaiter, 'key' | 'createRevision'>): Promise<boolean> {
     const { succeeded } = await this.txn(deletionOf(key, createRevision));
     return succeeded;
@@ -149,10 +149,7 @@ export class LockQueue {
     return result.response;
   }
 
-  /**
-   * A place that is first in the queue is kept: the client may have repeated its call at another node, and hold the
-   * lock by now.
-   */
+  /** A key that is first in the queue is kept: the client may have retried on another node, and now hold the lock. */
   async #stopWaiting(name: Uint8Array, { key, createRevision }: LockWaiter): Promise<void> {
     const noneIsEarlier = pb.Compare.fromPartial({
       ...rangeBelow(name),
@@ -276,7 +273,7 @@ function prefixOf(name: Uint8Array): Buffer {
   return Buffer.concat([name, Buffer.from('/')]);
 }
 
-/** "0" follows "/". */
+/** "0" is the character after "/". */
 function rangeBelow(name: Uint8Array): KeyRange {
   return { key: prefixOf(name), rangeEnd: Buffer.concat([name, Buffer.from('0')]) };
 }

@@ -24,7 +24,7 @@ interface Wait {
   /** The lock's name and a slash. */
   readonly folder: string;
   readonly prefix: string;
-  /** False: it may be a holder that watches its own key. */
+  /** False: the client may be a holder that watches its own key. */
   isQueued: boolean;
 }
 
@@ -105,7 +105,7 @@ function noteHolder(port: NodePort, ref: VersionRef, prefix: string | null): voi
     port.meter.onConflict({ ...owner, kind: 'heldLock', revision: versions.createRevision(ref), prefix });
 }
 
-/** Counts a transaction that did not get what it wanted: a lock, or the write behind its comparison. */
+/** Counts a transaction that failed to take a lock, or whose comparison prevented its write. */
 export function noteTransaction(
   port: NodePort,
   call: CountedCall,

@@ -1,7 +1,4 @@
-/**
- * Tracks open conversations, which would otherwise last for ever, and ends them when their clients should move to
- * another node.
- */
+/** Tracks open streaming calls, which never end by themselves, and ends them when clients should use another node. */
 import { etcdErrors } from '../../kv/errors.ts';
 import { needsLeader } from './caller.ts';
 import type { BidiStream } from './grpc-bidi.ts';
@@ -10,11 +7,11 @@ import type { RequestHeaders } from './http2/header-decoder.ts';
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
 import { isEssentialMethod } from './call-counting.ts';
 
-/** A leader that is missing only briefly does not end conversations. */
+/** A leader that is missing only briefly does not end streaming calls. */
 const POLLS_WITHOUT_LEADER = 2;
 
 export class OpenBidiCalls {
-  /** For each conversation, whether its client requires a leader. */
+  /** For each streaming call, whether its client requires a leader. */
   readonly #needsLeader = new Map<BidiStream, boolean>();
   #pollsWithoutLeader = 0;
 

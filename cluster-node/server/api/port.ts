@@ -33,7 +33,7 @@ export interface SnapshotSource {
   readonly slot: Slot;
   readonly revision: number;
   /**
-   * A snapshot file (storage/snapshot-file.ts) in pieces of about 256 KiB. Most pieces are empty, because each step
+   * A snapshot file (storage/snapshot-file.ts) in chunks of about 256 KiB. Most chunks are empty, because each step
    * does only a little work.
    */
   readonly bytes: Iterable<Uint8Array>;
@@ -41,7 +41,7 @@ export interface SnapshotSource {
   readonly close: () => void;
 }
 
-/** bcrypt. Both reject with NodeUnavailableError while too many wait. */
+/** Hashes with bcrypt. Both methods reject with NodeUnavailableError while too many calls are queued. */
 export interface PasswordHasher {
   hash(password: string): Promise<string>;
   matches(password: string, hash: string, owner?: KeyedClient): Promise<boolean>;
@@ -56,7 +56,7 @@ export interface ClientCall {
   readonly departure: 'cancelled' | 'timedOut' | null;
   /** Monotonic. */
   readonly deadlineMs: number;
-  /** The node sets both for the call's latest write. When the client leaves, the function is called with the number. */
+  /** The node sets this number and the callback for the latest write. The callback gets it when the client leaves. */
   proposal: number;
   onDeparture: ((proposal: number) => void) | null;
 }
@@ -66,7 +66,7 @@ export interface Requester {
   readonly user?: string | undefined;
   /** Needed for operations that change keys. */
   readonly author?: AuthorText;
-  /** It waits for a leader until its timeout. Others are refused after four election timeouts without one. */
+  /** The request waits for a leader until its timeout. Other requests are refused after four election timeouts. */
   readonly isPatient: boolean;
   /** Left out for a write that must happen even if the client has gone. */
   readonly call?: ClientCall | undefined;
@@ -111,8 +111,8 @@ export interface NodePort {
   /** This node has too many unsynced bytes to accept more log entries. Its clients should use another node. */
   readonly isDiskBacklogged: boolean;
   /**
-   * null: a call may begin now. Otherwise it waits for this, a few seconds at most, while the node is compared with the
-   * others. Rejects with NodeUnavailableError.
+   * null: a call may begin now. Otherwise the call waits for the promise, a few seconds at most, while the node is
+   * compared with the others. Rejects with NodeUnavailableError.
    */
   admission(): Promise<void> | null;
   /**
@@ -123,7 +123,7 @@ export interface NodePort {
   propose(operation: KvOperation, timeoutMs: number, by?: Requester): Promise<OperationResult>;
   /** Resolves when this node's machine has applied everything that was acknowledged anywhere before the call. */
   readBarrier(timeoutMs: number, by?: Pick<Requester, 'isPatient'>): Promise<void>;
-  /** A client reads without that barrier, so this node should learn of decisions without delay. */
+  /** A client reads without `readBarrier`, so this node should learn of decisions without delay. */
   onLocalRead(): void;
   /** New connections wait long or are refused, so holders of leases may be unable to renew them. */
   onOverload(): void;
@@ -132,7 +132,7 @@ export interface NodePort {
     readonly decidedUpTo: Slot;
     readonly appliedUpTo: Slot;
   };
-  /** `failed`: it certainly did not happen; `unknown`: it may still happen. */
+  /** `failed`: the hand-over certainly did not happen; `unknown`: it may still happen. */
   handOver(to: MemberSlot, timeoutMs: number): Promise<'transferred' | 'notLeader' | 'failed' | 'unknown'>;
   /** Problems of every member that this node knows of: a full disk, or a state that differs from the majority's. */
   troubles(): readonly { readonly nodeId: string; readonly noSpace: boolean; readonly corrupt: boolean }[];

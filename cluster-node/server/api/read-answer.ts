@@ -1,4 +1,4 @@
-/** Makes the answer to a Range, or to a transaction that only reads: whole if it is small, and otherwise in pieces. */
+/** Makes the answer to a Range, or to a transaction that only reads: whole if it is small, and otherwise in chunks. */
 import { encodeMessage } from '../../shared/basics/encode-message.ts';
 import { KeyValue } from '../../shared/contract/etcd/kv.ts';
 import {
@@ -23,11 +23,11 @@ import { ChunkedResponse } from './chunked-response.ts';
 import { protobufFieldHeader, PairEncoder } from '../../kv/pair-encoding.ts';
 import type { KeyedClient } from '../../monitoring/metrics/clients/counted-call.ts';
 
-/** A piece ends with the pair that fills it to this size. It should then still fit into one write to the socket. */
+/** A chunk ends with the pair that fills it to this size. It should then still fit into one write to the socket. */
 const CHUNK_BYTES = BULK_WRITE_BYTES - 16 * 1024;
 /** A smaller answer is built at once. */
 const LONG_BYTES = 128 * 1024;
-/** In one step. Each pair takes several times as long as finding it did. */
+/** Pairs measured per step. Measuring a pair takes several times as long as finding it. */
 const PAIRS_MEASURED = KEYS_PER_WORK_STEP / 8;
 /** What gRPC's libraries can receive, and etcd's limit. */
 const MAX_ANSWER_BYTES = 2 ** 31 - 1;
@@ -90,12 +90,12 @@ function* answerInSteps(
   }
 }
 
-/** The pairs of one piece, by their places in the range's result. */
+/** The pairs of one chunk, by their indexes in the range's result. */
 interface Chunk {
   readonly read: RangeRead;
   readonly from: number;
   readonly end: number;
-  /** In protobuf. */
+  /** The size when encoded as protobuf. */
   readonly length: number;
 }
 
@@ -112,7 +112,7 @@ class AnswerWriter {
     this.#keep = keep;
   }
 
-  /** Cuts the pairs into pieces. */
+  /** Splits the pairs into chunks. */
   *measure(read: ReadResult): WorkSteps<void> {
     this.#keep(RESPONSE_BYTES);
     if (read.kind === 'txn') {
@@ -182,7 +182,7 @@ class AnswerWriter {
     return revisionHeader(kind === 'range' ? this.#reading.revision : 0);
   }
 
-  /** Protobuf's fields may come in any order, so the repeated one follows all others. */
+  /** Protobuf's fields may come in any order, so the repeated field follows all others. */
   #protobufParts(read: ReadResult, header: ResponseHeader): (Buffer | Chunk)[] {
     const rest = Buffer.from(encoded(this.#response(read, header, false)));
     if (read.kind === 'range') return [rest, ...(this.#chunks.get(read) ?? [])];
@@ -195,7 +195,7 @@ class AnswerWriter {
   }
 
   *#protobuf(parts: readonly (Buffer | Chunk)[]): Generator<Buffer, void> {
-    // A piece has left before the next one is made.
+    // One buffer is enough: each chunk is sent before the next is built.
     const memory = Buffer.allocUnsafe(this.#largestChunk);
     for (const part of parts)
       yield 'read' in part

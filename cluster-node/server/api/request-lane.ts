@@ -37,7 +37,7 @@ export interface LaneOptions {
   readonly targetMs: () => number;
   readonly isContended: (nowMs: number) => boolean;
   readonly nowMs: () => number;
-  /** Calls back at the end of this turn of the event loop. */
+  /** Calls back at the end of this iteration of the event loop. */
   readonly afterSlice: (run: () => void) => void;
 }
 
@@ -49,7 +49,7 @@ export interface LaneRequest {
   readonly bytes: number;
   /** Must not throw, and must call `release` once. */
   readonly start: (release: ReleaseSeats) => void;
-  /** Called while it is queued, with the time that it would probably take. If it returns true, it is dropped. */
+  /** Called while the request is queued, with its expected latency. Returning true drops the request. */
   readonly expires?: (latencyMs: number) => boolean;
 }
 
@@ -65,11 +65,11 @@ export class RequestLane {
   readonly #seatsOfClients = new Map<string, number>();
   readonly #seatsOfApplications = new Map<string, number>();
   #seats = 0;
-  /** A moving average over the requests that took their turn. */
+  /** A moving average over the requests that did not bypass the queue. */
   #bytesPerRequest = 0;
-  /** The part of `#seats` that light clients took without waiting for their turn. */
+  /** The part of `#seats` that light clients took without waiting in the queue. */
   #bypassSeats = 0;
-  /** While clients compete. */
+  /** The limit on seats while clients compete. */
   #limit: number;
   #finished: {
     readonly request: LaneRequest;
@@ -142,7 +142,7 @@ export class RequestLane {
     if (isBypass) this.#bypassSeats += seats;
     if (!isBypass || !isSmall(request)) this.#options.window?.take(request.bytes);
     this.#charge(request.who, seats);
-    // Seats are freed after the turn. Otherwise any number of requests that are answered at once would fit into it.
+    // Free seats after this event loop iteration, or it could admit unlimited requests that finish at once.
     request.start((isWritten = false) => {
       this.#finished.push({ request, startedAtMs, isBypass, isWritten });
       this.#scheduleSlice();

@@ -3,7 +3,7 @@ import { etcdErrors } from '../../kv/errors.ts';
 import { throwEtcdError } from './calls.ts';
 import type { NodePort } from './port.ts';
 
-/** Resolves when no entry is unfinished. Rejects with GrpcError. */
+/** Resolves when no entry is partly executed. Rejects with GrpcError. */
 export async function waitUntilApplied({ machine }: Pick<NodePort, 'machine'>, timeoutMs: number): Promise<void> {
   if (machine.isSettled) return;
   const late = Promise.withResolvers<void>();

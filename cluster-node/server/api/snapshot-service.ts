@@ -24,7 +24,7 @@ import { waitUntilApplied } from './settled.ts';
 const AT_ONCE = 2;
 const READ_BARRIER_MS = 7000;
 const ALIGNED_BYTES = 512;
-/** The last field of a SnapshotResponse, and room for those before it. */
+/** The last field of a SnapshotResponse, and room for the fields before it. */
 const BLOB_FIELD = 3;
 const HEAD_ROOM = 128;
 const NOTHING = new Uint8Array(0);
@@ -71,8 +71,8 @@ function databaseOf({ machine }: NodePort): SnapshotSource {
 }
 
 /**
- * The remaining size is known only once the file is complete. It is 0 until the last piece, which carries the length of
- * what follows. So each piece is held back until the next one exists.
+ * The remaining size is known only once the file is complete. It is 0 until the last chunk, which carries the length of
+ * what follows. So each chunk is held back until the next one exists.
  */
 function* answersOf(chunks: Iterable<Uint8Array>, header: pb.ResponseHeader): Generator<Uint8Array, undefined, void> {
   const hash = createHash('sha256');

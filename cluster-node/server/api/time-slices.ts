@@ -1,5 +1,5 @@
 /**
- * Shares processing time fairly among the messages of conversations: client by client, and within a client stream by
+ * Shares processing time fairly among the messages of streaming calls: client by client, and within a client stream by
  * stream. A client that sends without pause is served a little at a time, so that the node has time for everything
  * else.
  */
@@ -10,12 +10,12 @@ export interface TimeSlicedTask {
   hear(untilMs: number): boolean;
 }
 
-/** Grants turns. The talker may be served before `ask` returns. */
+/** Grants time slices. The task may run before `ask` returns. */
 interface Listener {
   ask(talker: TimeSlicedTask): void;
 }
 
-/** A queue of talkers, served one after the other whenever the queue itself gets a turn. */
+/** A queue of tasks, which run one after another whenever the queue itself gets a time slice. */
 export class TimeSliceQueue implements TimeSlicedTask, Listener {
   readonly #listener: Listener;
   readonly #waiting = new Set<TimeSlicedTask>();
@@ -45,15 +45,15 @@ export class TimeSliceQueue implements TimeSlicedTask, Listener {
 
 const SLICE_MS = 1;
 /**
- * After processing messages, the node does other work for this many times as long. The rest is capped, since something
+ * After processing messages, the node does other work for this many times as long. The pause is capped, since something
  * else may have inflated the measured time.
  */
 const REST = 2;
 const MAX_REST_MS = 20;
 
-/** Serves one talker, with rests in between. */
+/** Runs one task, with pauses between its time slices. */
 export class TaskThrottle implements Listener {
-  /** Processing time in this turn of the event loop. So a client that waits for each answer causes no rest. */
+  /** Processing time in this event loop iteration only, so a client that awaits each response causes no pause. */
   #heardMs = 0;
   #isResting = false;
 
@@ -76,7 +76,7 @@ export class TaskThrottle implements Listener {
     const dueAtMs = performance.now() + restMs;
     setTimeout(() => {
       this.#isResting = false;
-      // Without making up for a longer rest, lease renewals would starve behind other work, such as handshakes.
+      // Without making up for an overlong pause, lease renewals would starve behind other work, such as handshakes.
       const lateMs = Math.min(performance.now() - dueAtMs, MAX_REST_MS);
       this.#serve(talker, Math.max(1, Math.floor(lateMs / (REST * SLICE_MS))));
     }, restMs);

@@ -12,7 +12,7 @@ import type { NodePort } from './port.ts';
 
 /** Every node accepts a token for this long after the login. */
 const LIFE_MS = 24 * 3_600_000;
-/** After that, a node accepts it for as long as its client pauses no longer than this, as etcd does. */
+/** After `LIFE_MS`, a node accepts a token until its client is idle for longer than this, as etcd does. */
 const IDLE_MS = 300_000;
 const REMEMBERED_TOKENS = 10_000;
 const PROPOSAL_MS = 7000;
@@ -33,7 +33,7 @@ interface SigningKey {
 
 type TokenPort = Pick<NodePort, 'clusterId' | 'machine' | 'propose'>;
 
-/** The slot that a node must have applied to judge the token; 0 for a malformed token. */
+/** The slot that a node must have applied to verify the token; 0 for a malformed token. */
 export function tokenSlotOf(token: string): Slot {
   return Number.parseInt(token, 10) || 0;
 }
@@ -103,7 +103,7 @@ export class AuthTokens {
     return this.#publishing;
   }
 
-  /** Always a new key: publishing a dropped one again would revive its tokens. */
+  /** Always a new key: publishing a dropped key again would revive its tokens. */
   async #publishKey(): Promise<SigningKey> {
     const { publicKey, privateKey } = generateKeyPairSync('ed25519');
     const signer = publicKey.export({ format: 'der', type: 'spki' }).subarray(-32).toString('base64url');

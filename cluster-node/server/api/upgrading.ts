@@ -6,7 +6,7 @@ import type { NodePort } from './port.ts';
 
 type Port = Pick<NodePort, 'members' | 'releaseOf'>;
 
-/** The members that run an earlier release than this one, or may. */
+/** The members that run, or may run, a release before `needed`. */
 export function membersBeforeRelease(port: Port, needed: PeerRelease) {
   return port.members.filter(({ memberSlot, role }) => {
     const release = port.releaseOf(memberSlot);
@@ -16,8 +16,8 @@ export function membersBeforeRelease(port: Port, needed: PeerRelease) {
 }
 
 /**
- * Throws GrpcError unless all members are known to run this release or a later one. `wasUsed`: the log has had such an
- * entry, so they all did once, and one that has not answered need not be waited for.
+ * Throws GrpcError unless all members are known to run `needed` or a later release. `wasUsed`: the log already has such
+ * an entry, so all members once ran that release, and a silent member need not be waited for.
  */
 export function refuseWhileUpgrading(port: NodePort, needed: PeerRelease, wasUsed = false): void {
   const reasons = membersBeforeRelease(port, needed).flatMap(({ memberSlot, name }) => {

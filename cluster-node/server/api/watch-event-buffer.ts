@@ -1,7 +1,7 @@
 /**
  * Gathers the events of one stream's watchers that share their keys with many others. A response costs node and client
- * about ten times as much as one more event in it. So after a round of responses the stream rests, and each watcher
- * then gets all its new events in one. The first event after a quiet time is sent at once.
+ * about ten times as much as one more event in it. So after a round of responses the stream pauses, and each watcher
+ * then gets all its new events in one response. The first event after a quiet time is sent at once.
  */
 import type { BidiStream } from './grpc-bidi.ts';
 import { type EncodedEvents, RESPONSE_OVERHEAD_BYTES } from './watch-events.ts';
@@ -12,7 +12,7 @@ export const MIN_WATCHERS_TO_BATCH = 32;
 const REST_MS_PER_WATCHER = 0.15;
 const MAX_REST_MS = 50;
 const MAX_RESPONSE_BYTES = 64 * 1024;
-/** A round goes on when the client has taken this much. */
+/** A round of responses continues once the client has read this many bytes. */
 const QUEUED_BYTES = 256 * 1024;
 
 /** Large events gain nothing by waiting for others. */
@@ -25,11 +25,11 @@ export interface EventRecipient {
 }
 
 interface Held {
-  /** That of the newest events. */
+  /** The response header of the newest events. */
   header: Uint8Array;
-  /** In protobuf, a repeated field goes on where its encodings follow each other. */
+  /** In protobuf, concatenated encodings of a repeated field form one list. */
   readonly events: Uint8Array[];
-  /** Taken from the stream's room. */
+  /** The bytes charged to the stream's budget. */
   bytes: number;
 }
 
@@ -43,11 +43,11 @@ export class WatchEventBuffer {
   bytes = 0;
   readonly #parts: WatchEventBufferParts;
   readonly #held = new Map<EventRecipient, Held>();
-  /** Those that the round has not served yet, the next one last. */
+  /** The recipients that this round has not served yet, in reverse order. */
   #round: EventRecipient[] = [];
   #state: 'idle' | 'resting' | 'sending' | 'waitingForClient' = 'idle';
   #restMs = 0;
-  /** Most recipients of a round get the same events as the one before. */
+  /** Most recipients of a round get the same events as the previous recipient. */
   #joined: { readonly parts: readonly Uint8Array[]; readonly whole: Uint8Array } | null = null;
 
   constructor(parts: WatchEventBufferParts) {
@@ -118,7 +118,7 @@ export class WatchEventBuffer {
   #send(): void {
     this.#state = 'sending';
     while (this.#round.length > 0 && this.#parts.speaker.unsentBytes < QUEUED_BYTES)
-      // One that finds no room stays for the next round.
+      // A recipient without room waits for the next round.
       this.release(this.#round.pop() as EventRecipient);
     this.#state = this.#round.length > 0 ? 'waitingForClient' : 'resting';
     if (this.#state !== 'resting') return;

@@ -20,7 +20,7 @@ export interface EventOptions {
   readonly leavesOut: readonly EventType[];
 }
 
-/** A response without the watcher's id, which stands between the two. */
+/** A response without the watcher's ID, which goes between the header and the events. */
 export interface EncodedEvents {
   readonly header: Uint8Array;
   readonly events: Uint8Array;

@@ -27,7 +27,7 @@ import { type WatchRequest, WatchRequests } from './watch-requests.ts';
  * from the history.
  */
 const MAX_UNSENT_BYTES = 1024 * 1024;
-/** The same for the events that a stream gathers. Its watchers share their memory. */
+/** The corresponding limit for the events that a stream gathers. Its watchers share their memory. */
 const MAX_HELD_BYTES = 8 * 1024 * 1024;
 /** One revision may delete millions of keys. */
 const MAX_NEWS_BYTES = 64 * 1024 * 1024;
@@ -151,7 +151,7 @@ class WatchStream implements BidiHandler {
     if (isApiServerWatch(request)) speaker.counted.who.isKubernetes = true;
     watcher.endLockWait = this.#parts.lockWaits.onWatch(speaker.counted.who, watcher.range);
     this.#say({ watchId, created: true });
-    // That may have exceeded the budget and ended the call.
+    // Sending the response may have exceeded the budget and ended the call.
     if (!this.#watchers.has(watchId)) return;
     const next = port.machine.revision + 1;
     port.watches.add(watcher, request.startRevision === 0n ? next : Number(request.startRevision));
@@ -162,7 +162,7 @@ class WatchStream implements BidiHandler {
     this.#say({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
   }
 
-  /** In etcd's words. */
+  /** Why the request is invalid, in etcd's wording. */
   #flawOf({ watchId }: pb.WatchCreateRequest, { key, rangeEnd }: KeyRange): string | null {
     const isEmpty = rangeEnd.length > 0 && !isOpenEndedRange(rangeEnd) && Buffer.compare(key, rangeEnd) >= 0;
     if (isEmpty) return 'mvcc: watcher range is empty';
@@ -193,7 +193,7 @@ class WatchStream implements BidiHandler {
     this.#parts.port.watches.remove(watcher);
     this.#parts.held.drop(watcher);
     this.#parts.speaker.lastingRoom.give(watcher.keptBytes);
-    // Its held events may have been all that kept the others waiting.
+    // This watcher's buffered events may have been all that kept the other watchers waiting.
     this.#parts.port.watches.resume(this.#parts.speaker);
     this.#tellProgressSoon();
   }
@@ -238,7 +238,7 @@ interface WatcherParts extends EventOptions {
   readonly watchId: bigint;
   readonly prefix: string;
   readonly range: KeyRange;
-  /** The user who created it; undefined: the cluster had no users then. */
+  /** The user who created the watcher; undefined: the cluster had no users then. */
   readonly user: string | undefined;
   readonly progressNotify: boolean;
   readonly onInStep: () => void;
@@ -278,12 +278,12 @@ class StreamWatcher implements Watcher, EventRecipient {
     return unsentBytes + held.bytes === 0 || room.isAmple;
   }
 
-  /** Whether everything up to now has been sent to it. */
+  /** Whether all events so far have been sent to the watcher. */
   get isUpToDate(): boolean {
     return this.#stream.port.watches.isUpToDate(this) && !this.#stream.held.has(this);
   }
 
-  /** Whether it requested progress notifications and has received nothing since the last call. */
+  /** Whether the watcher requested progress notifications and has received nothing since the last call. */
   takeIdleness(): boolean {
     const isIdle = !this.#hasHeard;
     this.#hasHeard = false;
@@ -298,7 +298,7 @@ class StreamWatcher implements Watcher, EventRecipient {
       this.onLost(null);
       return false;
     }
-    // Holding charges the budget itself.
+    // The event buffer charges the budget itself.
     const isHeld = shouldBatchEvents(batch.bytes, crowd);
     if (!isHeld && !speaker.hasRoomFor(batch.responses, batch.bytes + batch.responses * RESPONSE_OVERHEAD_BYTES))
       return false;

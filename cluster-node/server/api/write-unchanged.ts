@@ -1,6 +1,7 @@
 /**
  * Writes keys only if they have not changed since a revision. Unlike etcd's compares, the check sees a key that was
- * created and deleted again. The leader makes it on the state that the entry is applied to, and logs a plain transaction.
+ * created and deleted again. The leader runs the check on the state that the entry is applied to, and logs a plain
+ * transaction.
  */
 import { writeIfUnchangedCall, type WrittenKeys } from '../../shared/contract/clients/console-writes.ts';
 import { UNDO_GROUP_SIZE, undoGroups } from '../../shared/contract/clients/key-changes.ts';
@@ -36,7 +37,7 @@ export function writeIfUnchangedMethod(port: NodePort, { maxRequestBytes }: Requ
     const checked = { error: null as EtcdError | null, written: 0 };
     const narrow = (): KvOperation => {
       const { keys } = port.machine;
-      // Compaction drops deletions, so before it a missing key cannot be told from an unchanged one.
+      // Compaction drops deletions, so for a compacted revision, a deleted key would appear unchanged.
       checked.error = revisionError(keys, since);
       const unchanged = checked.error ? [] : writes.filter(({ key }) => keys.changedAt(key) <= since);
       checked.written = unchanged.length;

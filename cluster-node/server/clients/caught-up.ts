@@ -1,5 +1,5 @@
 /**
- * Finds moments up to which this node has every acknowledged write, so that a recovery can date its loss. Following a
+ * Finds times up to which this node has every acknowledged write, so that a recovery can date its loss. Following a
  * leader proves nothing: the node may be far behind, or the leader replaced. A linearizable read does: once it is
  * answered, the node has applied all that was acknowledged before it began.
  */
@@ -36,12 +36,12 @@ export class CaughtUpMonitor {
       .finally(() => (this.#isReading = false));
   }
 
-  /** The newest such moment, as Unix time. null: there is none since the last call. */
+  /** The latest Unix time up to which this node has every acknowledged write. null: none since the last call. */
   take(): number | null {
     const proved = this.#proved;
     this.#proved = null;
     if (proved === null) return null;
-    // The wall clock may have been set back since, and the monotonic one stops while the host is suspended.
+    // The wall clock may have been set back since, and the monotonic clock stops while the host is suspended.
     return Math.floor(Math.min(proved.atUnixMs, this.#parts.nowUnixMs() - (this.#parts.nowMs() - proved.atMs)));
   }
 }

@@ -47,7 +47,7 @@ import type { ReplicaCheck } from '../state/replica-check.ts';
 import type { StateManager } from '../state/state-manager.ts';
 import { isOnlyGeneration, mayProposeHousekeeping } from './own-proposals.ts';
 
-/** Maximum number of client requests that may wait at this node; further ones are told to try later. */
+/** Maximum number of client requests that may wait at this node; further requests must retry later. */
 const MAX_PENDING_CALLS = 20_000;
 /** The wait for a leader ends this long before the deadline, so that the client learns that nothing has happened. */
 const TIME_TO_ANSWER_MS = 250;
@@ -86,7 +86,7 @@ export interface ClientPortParts {
   readonly largeWrites: Pick<LargeWrites, 'wereMade'>;
   readonly alarms: Pick<Alarms, 'raise' | 'clear'>;
   readonly memberChanges: Pick<MemberChanges, 'request'>;
-  /** Without it, periodic compaction starts over at each restart. */
+  /** Without the saved ages, periodic compaction starts over at each restart. */
   readonly revisionAges?: RevisionAges;
   /** What only the metrics need. */
   readonly metricSources: () => Pick<MetricSources, 'host' | 'probes'> & { loaded: Pick<LoadedConfig, 'certificates'> };
@@ -260,7 +260,7 @@ export class ClientPort implements NodePort {
 
   propose(operation: KvOperation, timeoutMs: number, by?: Requester): Promise<OperationResult> {
     if (!this.stamper.isUnchecked) return this.#propose(operation, timeoutMs, by);
-    // The request needs a leader anyway, and by then the others have told their clocks.
+    // The request needs a leader anyway, and by then the peers have reported their clocks.
     const deadlineMs = performance.now() + timeoutMs;
     return this.readBarrier(timeoutMs, by).then(
       () => this.#propose(operation, Math.max(0, deadlineMs - performance.now()), by),

@@ -1,7 +1,8 @@
 /**
- * Decides when leases expire. Time counts from the moment a node saw a renewal applied, so a lease never ends early.
- * Every node counts, whoever leads, and tells the others the ages of the slots, so the time used outlasts leaders and
- * restarts. The clock stops while the node is paused or has no leader, because clients could not renew their leases.
+ * Decides when leases expire. Time counts from when a node saw a renewal applied, so a lease never ends early. Every
+ * node counts, whoever leads, and sends the others the ages of the slots, so the elapsed time survives leader changes
+ * and restarts. The clock stops while the node is paused or has no leader, because clients could not renew their
+ * leases.
  */
 import type { Ballot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { SlotAges } from '../../shared/contract/calls/member-call.ts';
@@ -73,7 +74,7 @@ export class LeaseClock {
     return this.#slots.marks.map(({ slot, atMs }) => [slot, Math.floor(this.#timeMs - atMs)]);
   }
 
-  /** Takes another node's `ages`. They count from the next look, or the time since the last one would count twice. */
+  /** Takes another node's `ages`. They apply from the next poll, or the time since the last poll would count twice. */
   hear(ages: SlotAges): void {
     this.#heard = this.#heard.concat(ages);
   }

@@ -1,19 +1,19 @@
 /**
- * The time that a majority of the voters' clocks has reached. Stamps never go backwards, so one time in the future would
- * spoil all after it. This way, it takes a majority of wrong clocks to make one.
+ * The time that a majority of the voters' clocks has reached. Stamps never go backwards, so one future timestamp would
+ * spoil all later stamps. With this clock, only a majority of wrong clocks can cause that.
  */
 import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import { majorityOf } from '../../shared/contract/cluster/configuration.ts';
 
-/** Clocks that are closer agree. Then the node's own is the better one, because the others' readings have travelled. */
+/** Clocks within this distance agree. The node then prefers its own clock, since peers' readings arrive delayed. */
 const AGREEING_MS = 1000;
 
-/** Offsets lead from this process's monotonic time to a member's time of day, so they stay valid while a member is away. */
+/** Keeps each member's wall clock as an offset from local monotonic time, which stays valid while it is away. */
 export class MajorityClock {
   /** Whether a majority of the clocks is near the time. Read-only outside this class. */
   isAgreed = false;
   #offsetMs = 0;
-  /** The last two of each member. A reading that was delayed is too early, so the later one counts. */
+  /** The last two offsets of each member. A delayed reading appears too early, so the larger offset counts. */
   readonly #heard = new Map<MemberSlot, readonly [number, number]>();
 
   get hasHeardAnother(): boolean {

@@ -4,8 +4,8 @@ import type { NodeConfig } from '../../shared/contract/cluster/node-config.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
 
 /**
- * Whether this node ends leases and compacts now. The first slot of a later generation supersedes the earlier one, so it
- * is left to a client: the mere passing of time must not stop a majority that has returned.
+ * Whether this node ends leases and compacts now. The first slot of a later generation supersedes the earlier
+ * generation, so that slot is left to a client: the mere passing of time must not stop a majority that has returned.
  */
 export function mayProposeHousekeeping(
   { role, decidedUpTo }: Pick<CoreStatus, 'role' | 'decidedUpTo'>,
@@ -14,7 +14,7 @@ export function mayProposeHousekeeping(
   return role === 'leader' && isOnlyGeneration(decidedUpTo, config);
 }
 
-/** Until then, an earlier generation may still serve, and renew its leases. */
+/** Until this generation has served, an earlier generation may still serve, and renew its leases. */
 export function isOnlyGeneration(upTo: Slot, { generation, seed }: Pick<NodeConfig, 'generation' | 'seed'>): boolean {
   return generation === undefined || generationHasServed(upTo, seed);
 }

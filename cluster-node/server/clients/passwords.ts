@@ -9,7 +9,7 @@ import { FairQueue, NO_CLIENT } from '../api/fair-queue.ts';
 
 /** A longer queue would not finish before its calls time out. */
 const MAX_WAITING = 64;
-/** Up to this length, a client that has nothing in the queue is still admitted. It does not wait for all of it. */
+/** Up to this queue length, a client with no queued job is still admitted. It need not wait for the whole queue. */
 const MAX_WAITING_CLIENTS = 256;
 const REMEMBERED_CHECKS = 1024;
 /** bcrypt reads 72 bytes, and no character is shorter than a byte. */

@@ -44,7 +44,7 @@ interface Waiting<T> {
   readonly deadlineMs: number;
   /** Until then a read is repeated when it finds no leader, and an abandoned write waits for its result. */
   readonly waitsUntilMs: number;
-  /** What a read is told at its deadline. */
+  /** The error that a read gets at its deadline. */
   readonly obstacle: 'timeout' | 'noLeader';
   readonly client: ClientCall | undefined;
   /** A write that is not sent any more. A copy that has left this node may still be applied. */
@@ -54,7 +54,7 @@ interface Waiting<T> {
 /** Waiting calls by sequence number. Sequence numbers only ascend. */
 class WaitingCalls<T> {
   readonly #calls = new Dated<Waiting<T>>();
-  /** No call with a lower number is wanted. */
+  /** All calls with a lower number have finished or were abandoned. */
   #first = 0;
   #last = 0;
 
@@ -106,7 +106,7 @@ class WaitingCalls<T> {
     return true;
   }
 
-  /** The call has found no leader. Returns whether it goes on waiting for one. */
+  /** The call has found no leader. Returns whether it keeps waiting for a leader. */
   keepWaiting(sequence: number, nowMs: number): boolean {
     const call = this.#calls.get(sequence);
     if (call === undefined || nowMs >= call.waitsUntilMs) return false;
@@ -159,7 +159,7 @@ export class PendingCalls {
   readonly #parts: PendingParts;
   readonly #proposals = new WaitingCalls<OperationResult>();
   readonly #reads = new WaitingCalls<void>();
-  /** Results that may not be told yet. */
+  /** Results that may not be returned yet. */
   readonly #withheld = new Map<number, OperationResult>();
   #nextSequence = 1;
   /** Shared reads by the sequence number of the request to the leader. */

@@ -1,4 +1,4 @@
-/** The probes that this node makes of its peers' client ports, and its note of those that it has reached. */
+/** Probes the peers' client ports, and saves which ports this node has reached. */
 import net from 'node:net';
 import { join } from 'node:path';
 import tls from 'node:tls';
@@ -25,7 +25,7 @@ export function createProber(loaded: ProbingConfig, onChange: NonNullable<Prober
   });
 }
 
-/** The node shows its peer certificate, which is of the clients' authority, and names no user. */
+/** The node presents its peer certificate, which is signed by the clients' CA and names no user. */
 export function probeConnector(
   { peerTls, clientTls }: ProbingConfig,
   protocol: string,

@@ -20,7 +20,7 @@ type CountedClients = Pick<ClientsSample, 'top' | 'recent' | 'failedMsAgo'> & {
 };
 type CountedClient = ClientsSample['top'][number];
 
-/** For failures that a passing trouble leaves behind. */
+/** A short time window for failures, so that those left by a transient problem soon stop counting. */
 const JUST_NOW_MS = 2000;
 
 /** The quorum and the alarms explain the other failures. A connection that says nothing may be a port check. */
@@ -40,8 +40,8 @@ const reasons: Partial<Record<FailureKind, ClientRefusalReason>> = {
 };
 
 /**
- * One that was served before tells more than one that never was, and a new one more than an old one. `unchangedMs`: how
- * long no key of the cluster has changed.
+ * Prefers a client that was served before to a client that never was, and a recent refusal to an old refusal.
+ * `unchangedMs`: how long no key of the cluster has changed.
  */
 export function mainRefusalIn(counted: CountedClients, unchangedMs: number): ClientRefusal | null {
   const lasting = [

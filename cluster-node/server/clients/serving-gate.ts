@@ -11,7 +11,7 @@ export interface ServingGateParts {
   readonly leaderBallot: () => Ballot;
   /** Answers that were held back may leave now. */
   readonly onOpen: () => void;
-  /** The calls that wait will get no answer. */
+  /** Called when the gate closes: the waiting calls will get no answer. */
   readonly onShut: () => void;
 }
 

@@ -66,8 +66,8 @@ export class ServingMonitor {
     this.#largeHolders = topResourceUsers(holders, REPORTED_HOLDERS);
     const core = this.#parts.status();
     this.#stall.poll(core, passedMs);
-    // Each node goes round its peers, beginning after itself. So every port is called in every turn, at a cost that
-    // does not grow with the cluster.
+    // Each node cycles through its peers, beginning after itself. So every port is called in every round, at a cost
+    // that does not grow with the cluster.
     const targets = this.#targets(core);
     const round = Math.floor((Date.now() + this.#phaseMs) / PROBE_INTERVAL_MS);
     const due = round === this.#round ? undefined : targets[round % targets.length];
@@ -81,7 +81,7 @@ export class ServingMonitor {
     const lockedOut = clients.lockouts.read(clients.nowMs());
     const expiringCertificates = clients.certificates.expiring();
     const refusal = mainRefusalIn(counted, this.#checkedAtMs - this.#changed.atMs);
-    // A node that has just started knows nobody. Only an empty store then shows that nobody was served before.
+    // A node that has just started knows no clients. Only an empty store then shows that none was ever served.
     const isUnused = counted.servedMsAgo === null && this.#changed.revision <= 1;
     const isOfStrangers =
       refusal !== null && mayBeUnknownClients(refusal) && (isUnused || clients.lockouts.refusesOnlyStrangers);

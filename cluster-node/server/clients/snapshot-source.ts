@@ -6,7 +6,7 @@ import { SnapshotEncoder } from '../../storage/snapshot-file.ts';
 
 const NOTHING = Buffer.alloc(0);
 
-/** A piece is valid only until the next is requested. */
+/** A chunk is valid only until the next is requested. */
 export function snapshotSource(
   machine: KeyValueMachine,
   { clusterId, configuration }: { clusterId: string; configuration: Configuration },

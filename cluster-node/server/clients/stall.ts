@@ -2,14 +2,14 @@
 import { STALLED_MS } from '../../shared/judgement/client-service.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
 
-/** Longer gaps between two looks are time in which this process stood still. */
+/** A longer gap between two polls means that this process was stalled. */
 const MAX_STEP_MS = 1000;
 
 export class StallDetector {
   #decidedUpTo = 0;
   #waitedMs = 0;
   #idleMs = 0;
-  /** Commits in a row that each ended a stall. From the second on, a commit is no recovery. */
+  /** Consecutive commits that each ended a stall. From the second such commit on, they do not count as recovery. */
   #lateCommits = 0;
 
   /** 0 unless this node leads and has undecided slots, or had them just now. */

@@ -27,7 +27,7 @@ export class RevisionStamper {
   readonly #clock = new MajorityClock();
   readonly #port: Port;
   readonly #parts: RevisionStamperParts;
-  /** Only members that are connected. */
+  /** When this node last reported its clock to each connected member. */
   readonly #reportedAtMs = new Map<MemberSlot, number>();
   #adjustedAtMs = Number.NEGATIVE_INFINITY;
   #behindSinceMs: number | null = null;
@@ -38,7 +38,7 @@ export class RevisionStamper {
     this.#parts = parts;
   }
 
-  /** undefined: the command gets none. */
+  /** undefined: the command gets no stamp. */
   stamp(author: AuthorText = NODE_AUTHOR): StoredStamp | undefined {
     return this.#isRecording ? { atUnixMs: this.unixMs(), author } : undefined;
   }
@@ -93,7 +93,7 @@ export class RevisionStamper {
     return this.#clock.unixMsAt(nowMs);
   }
 
-  /** Also while this node does not record: the others may have begun. */
+  /** Reports the clock even while this node records no stamps, because its peers may have begun recording. */
   #tellOthers(nowMs: number): void {
     const port = this.#port;
     for (const { memberSlot } of port.members) {

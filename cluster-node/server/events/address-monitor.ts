@@ -23,7 +23,7 @@ export async function hostHasAddress(address: string): Promise<boolean | null> {
 export class AddressMonitor {
   readonly #addresses: readonly string[];
   readonly #alarms: Pick<Alarms, 'raise' | 'clear'>;
-  /** An address that is translated on the way was never the host's own. */
+  /** The addresses that the host has had. An address that NAT translates was never the host's own. */
   readonly #wereOwn = new Set<string>();
   readonly #lost = new Set<string>();
 

@@ -38,7 +38,7 @@ export class EventLog {
     this.#follower?.(added);
   }
 
-  /** Passes the events so far, and each new one, to the one follower. */
+  /** Passes all past and future events to a single subscriber. */
   follow(follower: (event: NodeEvent) => void): void {
     for (const event of this.after(0)) follower(event);
     this.#follower = follower;

@@ -1,6 +1,6 @@
 /**
- * Runs the pure core: gives it all inputs of one event-loop turn together, and carries out its effects. A message that
- * contains a promise or an acceptance waits here until that is on disk.
+ * Runs the pure core: gives it all inputs of one event-loop iteration together, and carries out its effects. A message
+ * that contains a promise or an acceptance waits here until that is on disk.
  */
 import { crc32 } from 'node:zlib';
 import { reportViolation } from '../../shared/basics/invariant.ts';
@@ -12,7 +12,7 @@ import { EntryDamagedError, LogTrimmedError } from '../../storage/errors.ts';
 import type { AppendedRecord } from '../../storage/log/planner.ts';
 import { DeferredMessages } from './held-messages.ts';
 
-/** The core as the loop needs it; PaxosCore is one. */
+/** The interface that the loop needs from the core. PaxosCore implements it. */
 export interface Core {
   step(input: CoreInput, nowMs: number, isGathering?: boolean): CoreEffect[];
   status(nowMs: number): CoreStatus;
@@ -29,7 +29,7 @@ export interface CoreParts {
     attend(): void;
     readEntries(fromSlot: Slot, maxBytes: number): Promise<PaxosEntry[]>;
   };
-  /** Takes one step of the entry, and is called again while that is unfinished. */
+  /** Executes one step of the entry. Called again until the entry is finished. */
   readonly apply: (slot: Slot, value: Uint8Array) => ApplyProgress;
   readonly peers: {
     send(to: MemberSlot, message: PeerMessage): void;
@@ -57,27 +57,27 @@ export interface CoreParts {
   readonly offersSnapshot: (to: MemberSlot, fromSlot: Slot) => boolean;
   /** Gets a snapshot and submits `snapshotInstalled` or `snapshotFailed`. */
   readonly onFetchSnapshot: (from: MemberSlot, slot: Slot) => void;
-  /** The machine must switch to this snapshot now: the core is about to be told of it. */
+  /** The machine must switch to this snapshot now: the core is about to be notified. */
   readonly onInstall: (slot: Slot) => void;
-  /** A heartbeat was submitted. A tick that is submitted now is processed in the same turn. */
+  /** A heartbeat was submitted. A tick that is submitted now is processed in the same iteration. */
   readonly onHeartbeat?: (from: MemberSlot) => void;
   /** The core has processed a tick and all inputs before it. */
   readonly onTicked: () => void;
-  /** The core is about to process the inputs of this turn. Requests whose deadline has passed must be abandoned now. */
+  /** The core is about to process this iteration's inputs. Requests past their deadline must be abandoned now. */
   readonly onDraining?: () => void;
-  /** The core has processed the inputs of this turn. */
+  /** The core has processed the inputs of this iteration. */
   readonly onDrained?: () => void;
 }
 
-/** Records that may be lost wait this long for one that must be written, because a batch of their own could delay an answer. */
+/** Expendable records wait this long to share a required write, because their own batch could delay a response. */
 const LAZY_FLUSH_MS = 200;
 /** After applying entries for this long, the node attends to peers and clients before it goes on. */
 const APPLY_MS = 5;
 /** With this much decided and not applied, the node takes no more entries. */
 const BACKLOG = { slots: 65_536, bytes: 64 * 1024 * 1024 };
-/** Ticks come about every 100 ms or sooner. After this long without a turn, the process has stood still. */
+/** Ticks come at least about every 100 ms. After this long without an iteration, the process has been stalled. */
 const STALL_MS = 250;
-/** The end of a connection is read one turn of the event loop after its last request, which may itself take two. */
+/** A connection's end is read one event loop iteration after its last request, which may itself take two. */
 const ITERATIONS_AFTER_STALL = 2;
 /** Fills a reserved slot whose request was abandoned. */
 const NO_OP = new Uint8Array(0);
@@ -92,16 +92,16 @@ export class CoreLoop {
   #inputs: CoreInput[] = [];
   /** Decided entries that are not applied yet. */
   #decided: PaxosEntry[] = [];
-  /** The first of them is partly applied. */
+  /** The first entry of `#decided` is partly applied. */
   #isBegun = false;
   #decidedBytes = 0;
-  /** An entry that took several turns has ended. Whoever waits for that runs before the next one begins. */
+  /** An entry that took several iterations has ended. Its waiters run before the next entry begins. */
   #isResting = false;
   /** Events that wait for the stop entry of a new configuration to be applied. */
   readonly #events: CoreEvent[] = [];
   /** Makes the values of reservations, by the sequence of their request. */
   readonly #reserved = new Map<number, () => Uint8Array>();
-  /** Requests that were abandoned in this turn, by their sequence. */
+  /** Requests that were abandoned in this iteration, by their sequence. */
   readonly #abandoned = new Map<number, RequestId>();
   #isDrainDue = false;
   #drainedAtMs = Number.POSITIVE_INFINITY;
@@ -119,9 +119,9 @@ export class CoreLoop {
   }
 
   /**
-   * Inputs of one event-loop turn are processed together, and a tick comes last. So a node whose own event loop was
-   * late reads the messages that have arrived meanwhile before it decides that the others are silent. An `abandon` comes
-   * first, because any other input may make the core send the request.
+   * Inputs of one event-loop iteration are processed together, and a tick comes last. So a node whose own event loop
+   * was late reads the messages that have arrived meanwhile before it decides that the others are silent. An `abandon`
+   * comes first, because any other input may make the core send the request.
    */
   submit(input: CoreInput): void {
     if (this.#isStopped) return;
@@ -191,7 +191,8 @@ export class CoreLoop {
       this.#parts.onTicked();
     }
     for (let hasTime = true; !this.#isStopped; ) {
-      // Messages leave first, so that the other nodes' disks work in parallel. Waking the disk thread may take the CPU from this one.
+      // Messages leave first, so that the other nodes' disks work in parallel. Waking the disk thread may take the CPU
+      // from this thread.
       this.#parts.peers.flush();
       this.#write();
       if (this.#decided.length === 0) return;
@@ -257,7 +258,7 @@ export class CoreLoop {
 
   #takeInputs(): void {
     if (this.#abandoned.size > 0 && !this.#isStopped) this.#takeAbandoned();
-    // Carrying out an effect may add inputs; they are processed in the same turn.
+    // Carrying out an effect may add inputs; they are processed in the same iteration.
     for (let at = 0; at < this.#inputs.length && !this.#isStopped; at++) {
       const input = this.#inputs[at] as CoreInput;
       if (input.kind === 'durable') this.#release(input.upTo);
@@ -357,7 +358,7 @@ export class CoreLoop {
     this.#mustFlush = false;
     if (this.#records.length > 0) this.#parts.log.append(this.#records);
     this.#records = [];
-    // A leader's proposals also need answers from the other nodes. The event loop turns for those, which is soon enough
+    // A leader's proposals also need answers from the other nodes. The event loop wakes for those, which is soon enough
     // to learn of this node's own write.
     this.#parts.log.flush(this.#held.count > 0 || this.#parts.decidesAlone());
   }

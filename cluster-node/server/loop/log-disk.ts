@@ -1,4 +1,4 @@
-/** Whether the disk under the log keeps up: a full or slow one limits what this node may accept. */
+/** Whether the disk under the log keeps up: a full or slow disk limits what this node may accept. */
 import type { Logger } from 'pino';
 import { isOutOfDescriptors } from '../../storage/errors.ts';
 import type { Storage } from '../../storage/storage.ts';

@@ -110,7 +110,7 @@ export class PeerLinks {
         else if ('alerts' in call) parts.onGossip(from, call.alerts);
         else if ('hasLocalReaders' in call) submit({ kind: 'localReaders', member: from, ...call });
         else if ('leaseAges' in call)
-          // A node with another log means other renewals by the same slots.
+          // In a diverged log, the same slots refer to different renewals.
           parts.onMemberCall(from, { leaseAges: call.leaseAges.filter(([slot]) => check.logs.agreesAt(from, slot)) });
         else parts.onMemberCall(from, call);
       },
@@ -229,7 +229,7 @@ export class PeerLinks {
     const { membership, eventLog, submit } = this.#parts;
     const text = `${isUp ? 'connected to' : 'lost the connection to'} ${membership.nameOf(member)}`;
     eventLog.record({ kind: isUp ? 'peerUp' : 'peerDown', memberSlot: member, text });
-    // Before any message of the protocol, so that a node that was away knows them before it serves new data.
+    // Send revocations before any Paxos message, so that a returning node has them before it serves new data.
     if (isUp) this.#tellRevoked([member], this.#parts.revocations.frame());
     submit({ kind: 'link', member, up: isUp });
     if (isUp) this.#compareWith(member);

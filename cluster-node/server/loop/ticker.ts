@@ -3,14 +3,14 @@ import { TICKS_PER_HEARTBEAT } from '../../paxos/interface.ts';
 
 /** Deadlines, leases and samples need ticks too, however long the heartbeat is. An idle follower's default round fits. */
 const MAX_REST_MS = 110;
-/** Lateness shows only at ticks. So after a late one this many come quickly, to measure how starved the node is. */
+/** Lag is measured only at ticks. After a late tick, this many ticks follow quickly to measure CPU starvation. */
 const TICKS_AFTER_LATE = 10;
 
 export interface TickerParts {
   readonly heartbeatMs: number;
   /** Monotonic. */
   readonly nowMs: () => number;
-  /** `plannedMs` is the intended time since the last tick. Returns whether work is left for the next one. */
+  /** `plannedMs` is the intended time since the last tick. Returns whether work is left for the next tick. */
   readonly onTick: (nowMs: number, plannedMs: number) => boolean;
 }
 

@@ -1,6 +1,7 @@
 /**
  * Notices that the majority which a recovery took for lost is back. Its nodes keep trying to connect here. They may be
- * acknowledging writes, and one write in the new generation would supersede those. So until it has served, it holds back.
+ * acknowledging writes, and one write in the new generation would supersede those. So a new generation that has not
+ * served yet holds back its writes.
  */
 import { type Generation, parseGenerationId } from '../../shared/contract/cluster/generation.ts';
 

@@ -30,7 +30,7 @@ export class Handover {
 
   /**
    * Resolves once another member leads, the attempt has failed, or the time is over (`unknown`: it may still happen).
-   * During a hand-over a second one is refused as `failed`, and the first continues.
+   * During a hand-over a second hand-over is refused as `failed`, and the first continues.
    */
   async to(target: MemberSlot, timeoutMs: number): Promise<Outcome> {
     const { self, status, nameOf } = this.#parts;
@@ -83,8 +83,8 @@ export class Handover {
 }
 
 /**
- * The voter that could take over fastest: recently heard from, with free disk space, and with the most decided slots. Among
- * equals, a preferred one. The one in maintenance comes last. undefined: there is none.
+ * The voter that could take over fastest: recently heard from, with free disk space, and with the most decided slots.
+ * Among equals, a preferred voter. A voter in maintenance comes last. undefined: there is none.
  */
 export function bestSuccessor(
   { peers, configuration }: CoreStatus,

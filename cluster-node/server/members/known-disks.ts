@@ -1,9 +1,9 @@
 /**
  * Remembers which disk each peer had at its first connection, and how many records its log had on it. A member may
  * return with another disk (a host set up again with the same configuration and certificates) or with an older copy of
- * its own (a drive that lost confirmed writes, a machine reset to a snapshot, a folder from a backup). Such a member has forgotten promises and would vote
- * as if it had never made them. It is refused, and the operator is told to replace it. The note is in the data folder,
- * so it survives restarts.
+ * its own (a drive that lost confirmed writes, a machine reset to a snapshot, a folder from a backup). Such a member
+ * has forgotten promises and would vote as if it had never made them. It is refused, and the operator is asked to
+ * replace it. The record is in the data folder, so it survives restarts.
  */
 import { constants, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -20,8 +20,8 @@ import {
 } from '../../storage/notes.ts';
 
 /**
- * Minimum time between two writes of the note when only log lengths changed. A sync would compete with the log's, so newer
- * figures go into a copy that is not synced. That outlives the process, though perhaps not the host.
+ * Minimum time between two writes of the file when only log lengths changed. A sync would compete with the log's, so
+ * newer figures go into a copy that is not synced. That outlives the process, though perhaps not the host.
  */
 const NOTE_AGAIN_MS = 60_000;
 const COPY_AFTER_MS = 1000;
@@ -40,7 +40,7 @@ export class KnownDisks {
     this.#onTrouble = onTrouble;
   }
 
-  /** A damaged note is reported and replaced by an empty one; the other members still have theirs. */
+  /** A damaged file is reported and replaced by an empty file; the other members still have their records. */
   static async open(dataDir: string, onTrouble: (error: unknown) => void): Promise<KnownDisks> {
     const path = join(dataDir, KNOWN_DISKS_FILE);
     const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {

@@ -16,7 +16,7 @@ import { handOverReason } from '../../paxos/health-comparison.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
 import { LeaderSiteBackoff } from './site-backoff.ts';
 
-/** In election timeouts: how long a note counts, and how long a hand-over may take. */
+/** In election timeouts: how long an announcement is valid, and how long a hand-over may take. */
 const NOTE_LASTS = 3;
 const HAND_OVER_LASTS = 5;
 
@@ -26,7 +26,7 @@ export interface LeaderSiteParts {
   readonly isInSite: boolean;
   readonly electionTimeoutMs: number;
   readonly status: () => CoreStatus;
-  /** `hasFault`: an injected one. `isStrained`: it is short of memory, or stopping. */
+  /** `hasFault`: a fault is injected. `isStrained`: the node is short of memory, or stopping. */
   readonly condition: () => { readonly health: NodeHealth; readonly hasFault: boolean; readonly isStrained: boolean };
   readonly send: (to: MemberSlot, call: LeaderSiteCall) => void;
   readonly handOver: (target: MemberSlot) => void;
@@ -35,9 +35,9 @@ export interface LeaderSiteParts {
 export class LeaderSite {
   readonly #parts: LeaderSiteParts;
   readonly #patience: LeaderSiteBackoff;
-  /** The last note of each member, and this node's own. */
+  /** The last announcement of each member, and this node's own. */
   readonly #notes = new Map<MemberSlot, { readonly note: SiteAnnouncement; readonly atMs: number }>();
-  /** Counts until `untilMs`, and from then on until another node leads. */
+  /** The leader that an operator chose. The choice holds until `untilMs`, and then until another node leads. */
   #chosen: { readonly member: MemberSlot; readonly untilMs: number } | null = null;
   #heldUntilMs = 0;
   #handingOverUntilMs = 0;
@@ -54,7 +54,7 @@ export class LeaderSite {
     return { site, isInSite, ...(this.#obstacle && { obstacle: this.#obstacle }) };
   }
 
-  /** As far as the member has said. */
+  /** Based on the member's last announcement. */
   isInSite(member: MemberSlot): boolean {
     const note = this.#notes.get(member)?.note;
     return note?.site === this.#parts.site && note.isInSite;
@@ -139,7 +139,7 @@ export class LeaderSite {
   }
 
   #successor(status: CoreStatus, hears: readonly MemberSlot[], nowMs: number): MemberSlot | LeaderSiteObstacle {
-    // Nodes of earlier releases send no notes.
+    // Nodes of earlier releases send no announcements.
     const notes = hears.flatMap((member) => this.#freshNote(member, nowMs) ?? []);
     if (notes.some(({ isLeaderChosen }) => isLeaderChosen)) return { kind: 'chosen' };
     if (notes.some(({ isHeld }) => isHeld)) return { kind: 'held' };

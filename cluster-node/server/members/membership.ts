@@ -1,6 +1,6 @@
 /**
- * The members as far as this node knows: the configuration in force, and name and address of every node that it was
- * told of. Nothing is decided here; configurations come from the log.
+ * The members as far as this node knows: the configuration in force, and name and address of every node that it has
+ * learned of. Nothing is decided here; configurations come from the log.
  */
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import {
@@ -26,7 +26,7 @@ export class NodeMembership {
   readonly #removedAtMs = new Map<MemberSlot, number>();
   /** Current addresses by node id. The log has the address with which a node joined. */
   readonly #places = new Map<string, Endpoint>();
-  /** Likewise for clients. Only the configuration file is newer than the log. */
+  /** Current client addresses by node id. Only the configuration file is newer than the log. */
   readonly #forClients = new Map<string, Pick<MemberAddress, 'clientAddress'>>();
 
   /**
@@ -74,7 +74,7 @@ export class NodeMembership {
     return this.#configuration.members.map(({ memberSlot }) => memberSlot);
   }
 
-  /** `fromSlot` means the same as the property. */
+  /** See the `fromSlot` property for the meaning of that argument. */
   change({ configuration, fromSlot }: { configuration: Configuration; fromSlot: Slot }, nowMs: number): void {
     if (configuration.configId !== this.#configuration.configId) this.#fromSlot = fromSlot;
     this.#configuration = configuration;

@@ -1,4 +1,4 @@
-/** Decides which messages of other nodes are admitted. Paxos tolerates the loss of the others, and their senders repeat them. */
+/** Decides which peer messages are admitted. Paxos tolerates dropped messages, and their senders repeat them. */
 import { decodeCommand, isLeaseRenewal } from '../../kv/command.ts';
 import type { Ballot, MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import { MAX_REQUEST_BYTES } from '../../shared/contract/cluster/cluster-settings.ts';

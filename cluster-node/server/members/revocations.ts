@@ -18,7 +18,7 @@ const TELL_AGAIN_MS = 5000;
 const listSchema = z.object({ revoked: z.array(revokedCertificateSchema) });
 
 export interface CertificateRevocationsParts {
-  /** `revoke` returns whether any was new. */
+  /** `revoke` returns whether any revocation was new. */
   readonly certificates: {
     readonly revoked: readonly RevokedCertificate[];
     revoke(more: readonly RevokedCertificate[]): boolean;
@@ -52,7 +52,7 @@ export class CertificateRevocations {
     return this.frame();
   }
 
-  /** Resolves once what was new in a member's frame is on the disk. It is in force before that. */
+  /** Resolves once the frame's new revocations are on disk. They take effect before that. */
   hear({ json }: MemberCallFrame): Promise<void> {
     const { certificates, logger } = this.#parts;
     if (!certificates.revoke(tryParseJson(listSchema, json)?.revoked ?? [])) return this.#file.settled();

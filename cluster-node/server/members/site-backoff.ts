@@ -40,7 +40,7 @@ export class LeaderSiteBackoff {
     if (!isIntended) this.#setbacks += 1;
   }
 
-  /** The whole time that it needs. 0: that time has passed. */
+  /** The total period of stability that is required. 0: that period has passed. */
   needsCalmMs(nowMs: number): number {
     const timeouts = this.#setbacks === 0 ? FIRST_WAIT : SECOND_WAIT * GROWTH ** (this.#setbacks - 1);
     const waitMs = Math.min(MAX_SITE_BACKOFF_MS, timeouts * this.#electionTimeoutMs);

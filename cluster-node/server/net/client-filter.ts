@@ -18,7 +18,7 @@ interface Connection {
 
 export class ClientFilter {
   readonly #rules = new Map<ClientRule, (address: string) => boolean>();
-  /** null: no rule has met it. */
+  /** null: no rule has matched the connection. */
   readonly #connections = new Map<Socket, Connection | null>();
 
   /** Call it before anything was read from the socket. */
@@ -44,7 +44,7 @@ export class ClientFilter {
     const connection = this.#connections.get(socket) ?? connectionOf(socket);
     this.#connections.set(socket, connection);
     connection.rules.add(rule);
-    // Not from within a callback of TLS, which still uses the socket.
+    // Deferred, because this may run in a TLS callback that still uses the socket.
     if (rule.resets?.()) setImmediate(reset, socket);
   }
 }

@@ -25,7 +25,7 @@ export interface TlsPems {
   onChange?(listener: () => void): () => void;
 }
 
-/** Spreading it into the options of `tls.connect` gives the three texts of that moment. */
+/** Spreading an instance into the options of `tls.connect` gives the current CA, certificate and key. */
 export class CurrentTls implements TlsPems {
   ca: string;
   cert: string;
@@ -75,13 +75,13 @@ export function createTlsServer(
   let trusted = allTrusted();
   /** The connections that began after an authority was last withdrawn. null: none was. */
   let since: WeakSet<Socket> | null = null;
-  // An older client that is below another intermediate has to connect again.
+  // A client that connected earlier and chains through another intermediate CA must reconnect.
   const isWithdrawn = (socket: tls.TLSSocket) =>
     since !== null &&
     !since.has(Reflect.get(socket, '_parent')) &&
     !isSignedByAny(presentedChainOf(socket)[0], parseCertificates(trusted));
   const server = tls.createServer(current(), (socket) => {
-    // A handshake that began before the change was judged by the authorities of then.
+    // A handshake that began before the change was verified against the old CAs.
     if (isWithdrawn(socket)) return void socket.destroy();
     sockets.add(socket);
     socket.on('close', () => sockets.delete(socket));
@@ -90,7 +90,7 @@ export function createTlsServer(
   server.on('connection', (raw: Socket) => since?.add(raw));
   server.on('keylog', keepChain);
   texts.onChange?.(() => {
-    // The new context has new ticket keys, so no session of before can be resumed.
+    // The new context has new ticket keys, so no earlier session can be resumed.
     server.setSecureContext(current());
     if (withdrawnOf(trusted, allTrusted()).length > 0) since = new WeakSet();
     trusted = allTrusted();
@@ -110,8 +110,9 @@ function withIssuer({ cert, ca }: TlsPems): string {
 const shownOn = new WeakMap<tls.TLSSocket, readonly X509Certificate[]>();
 
 /**
- * Node gives a client's chain only to the first who asks, and asks itself at the end of the handshake. It also
- * closes a socket with a bad certificate before it reports that. `keylog` is the only event that has the socket before then.
+ * Node gives a client's chain only to the first caller, and makes that call itself at the end of the handshake. It also
+ * closes a socket with a bad certificate before it reports that. `keylog` is the only event that has the socket before
+ * then.
  */
 function keepChain(_secret: Buffer, socket: tls.TLSSocket): void {
   socket.prependOnceListener('secure', () => presentedChainOf(socket));
@@ -157,12 +158,12 @@ function withdrawnOf(before: string, now: string): X509Certificate[] {
   return parseCertificates(before).filter((old) => !kept.some((one) => one.publicKey.equals(old.publicKey)));
 }
 
-/** True if one of them has signed it directly. */
+/** True if one of the given CAs has signed the certificate directly. */
 export function isSignedByAny(shown: X509Certificate | undefined, authorities: readonly X509Certificate[]): boolean {
   return shown !== undefined && authorities.some(({ publicKey }) => shown.verify(publicKey));
 }
 
-/** Throws if one of them cannot be parsed. */
+/** Throws if a certificate cannot be parsed. */
 export function parseCertificates(pem: string): X509Certificate[] {
   const texts = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
   return texts.map((text) => new X509Certificate(text));

@@ -1,13 +1,13 @@
 /**
- * Holds back what an open socket receives and sends. It replaces the stream's methods on that one socket, so the servers
- * above it need not know, and sockets that no fault has met pay nothing.
+ * Holds back what an open socket receives and sends. It replaces the stream's methods on that one socket, so the
+ * servers above it need not know, and sockets without a fault pay nothing.
  */
 import type { Socket } from 'node:net';
 
 /** Beyond this, the sender has to wait. */
 const HELD_BYTES = 256 * 1024;
 
-/** How long what passes now is held, in milliseconds. Infinity: until a change says otherwise. */
+/** How long data that passes now is delayed, in milliseconds. Infinity: until the rules change. */
 export type SocketDelay = (direction: 'in' | 'out') => number;
 
 interface Waiting {
@@ -16,7 +16,7 @@ interface Waiting {
   readonly pass: (done: () => void) => void;
 }
 
-/** One direction. Nothing overtakes, and one piece passes at a time. */
+/** One direction of a socket. Chunks pass in order, one at a time. */
 class Lane {
   readonly #holdMs: () => number;
   #waiting: Waiting[] = [];
@@ -32,7 +32,7 @@ class Lane {
     return this.#bytes < HELD_BYTES;
   }
 
-  /** False: nothing holds it, so the caller passes it on itself. */
+  /** False: the chunk is not delayed, so the caller must pass it on. */
   holds(bytes: number, prepare: () => Waiting['pass']): boolean {
     const holdMs = this.#holdMs();
     if (holdMs === 0 && this.#waiting.length === 0 && !this.#isPassing) return false;
@@ -97,7 +97,7 @@ function holdOutput(socket: Socket, lane: Lane): void {
   const methods: Pick<Socket, '_write' | '_final'> = {
     _write: (chunk: Buffer | string, encoding, written) => {
       const isHeld = lane.holds(chunk.length, () => {
-        // The writer goes on at once, or each answer would also wait for the one before. It may reuse its buffer.
+        // The writer continues at once, or the delays of responses would add up. It may reuse its buffer, so copy it.
         const copy = typeof chunk === 'string' ? chunk : Buffer.from(chunk);
         const { hasRoom } = lane;
         if (hasRoom) process.nextTick(written);

@@ -16,7 +16,7 @@ import { endpointOf, shouldUseProxy } from './proxy-exceptions.ts';
 
 export interface OutboundRequest {
   readonly method: string;
-  /** Path and query, sent exactly so. Absent: those of the URL. */
+  /** Path and query, sent verbatim. Default: the URL's path and query. */
   readonly path?: string | undefined;
   /** A body without Content-Length is sent in chunks. */
   readonly headers?: OutgoingHttpHeaders | undefined;
@@ -29,7 +29,7 @@ export interface OutboundRequest {
   /** The longest time without a byte afterwards, also within the answer's body. Default: 30 s. */
   readonly silenceMs?: number;
   readonly signal?: AbortSignal | undefined;
-  /** What it throws ends the request before it is sent. */
+  /** If this callback throws, the request ends before it is sent. */
   readonly onConnected?: () => void;
   /** From `connectionPool`, for the same origin and proxy. Do not combine it with `onConnected`. */
   readonly pool?: Agent | undefined;

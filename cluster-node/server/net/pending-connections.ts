@@ -50,7 +50,7 @@ export class PendingConnections {
     }
   }
 
-  /** Whether it was closed here, not by its other end. */
+  /** Whether this node closed the socket, rather than the remote end. */
   hasClosed(socket: Socket): boolean {
     return this.#closed.has(socket);
   }

@@ -1,4 +1,4 @@
-/** Classifies a refused certificate, at the end that refuses it and at the end that is told so. */
+/** Classifies a refused certificate, at the end that refuses it and at the end that receives the refusal. */
 import { parseCertificateError, certificateRefusal } from '../../shared/contract/calls/earlier-releases.ts';
 import type { LinkProblem } from '../../shared/contract/cluster/link-problems.ts';
 import { supportsFeature, type PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
@@ -20,7 +20,7 @@ export function linkProblemOfRefusal({ reason, certificateError }: RefusedFrame,
   return code === NOT_YET_VALID ? 'peerClockBehind' : 'ownCertificate';
 }
 
-/** OpenSSL's errors have a code. That of `checkNodeIdentity` has none. */
+/** OpenSSL's errors have a code. The error of `checkNodeIdentity` has none. */
 export function linkProblemOfCertificate({ code }: NodeJS.ErrnoException): LinkProblem {
   if (code === undefined) return 'identity';
   if (code === NOT_YET_VALID) return 'notYetValid';

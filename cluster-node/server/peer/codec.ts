@@ -33,7 +33,7 @@ export interface HelloFrame {
   readonly peerPort: number;
   /** Names the sender's disk: 16 lower-case hex digits. See server/members/known-disks.ts. */
   readonly incarnation: string;
-  /** How many records the sender's log has on its disk; likewise. */
+  /** How many records the sender's log has on its disk. See server/members/known-disks.ts. */
   readonly syncedUpTo: number;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Keeps a thin link free for the page of entries that a peer has asked for. The peer keeps asking while the page
+ * Keeps a slow link free for the page of entries that a peer has asked for. The peer keeps asking while the page
  * travels, and each copy would delay the next page further. A connection keeps its order, so the reply to a later
  * heartbeat shows that the page has arrived.
  */
@@ -14,7 +14,7 @@ const SLOW_MS = 1000;
 const FORGOTTEN_MS = 60_000;
 
 export class InFlightPage {
-  /** `heartbeat`: the first one that was sent after it. */
+  /** `heartbeat`: the first heartbeat that was sent after the page. */
   #page: { readonly fromSlot: Slot; readonly atMs: number; heartbeat: number | null } | null = null;
   #slowAtMs = Number.NEGATIVE_INFINITY;
 

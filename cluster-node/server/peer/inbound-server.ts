@@ -30,8 +30,8 @@ const MAX_NEWCOMERS = 64;
 const SILENCE_MS = 3000;
 const LAST_CHANCE_MS = 500;
 /**
- * After a shorter silence the connection goes on, with the bytes that waited in the kernels while packets were dropped or
- * a process stood still. The sender cannot take those back, not even by closing its socket.
+ * After a shorter silence the connection continues, with the bytes that waited in the kernels while packets were
+ * dropped or a process was stalled. The sender cannot take those back, not even by closing its socket.
  */
 const INTERRUPTION_MS = 1000;
 /** How long those bytes may take to arrive. */
@@ -52,9 +52,9 @@ interface Arrival {
 
 export interface InboundServerOptions {
   readonly hello: HelloFrame;
-  /** A node whose certificate is valid and names it has sent this hello, which is judged next. */
+  /** Called when an authenticated node has sent this hello, before the hello is validated. */
   readonly onHello?: (hello: HelloFrame) => void;
-  /** Whether nodes of earlier generations are told to stand down. Missing: they are. */
+  /** Whether nodes of earlier generations are ordered to stop. Default: true. */
   readonly hasServed?: (() => boolean) | undefined;
   /** The sender of this hello, or a string with the reason to refuse it. Its certificate has been checked. */
   readonly knownAs: (hello: HelloFrame) => MemberAddress | string;
@@ -76,7 +76,7 @@ export interface InboundServerOptions {
     arrival: Arrival,
   ) => void;
   readonly onSnapshotConnection: (from: MemberSlot, socket: Socket) => void;
-  /** Its certificate is the cluster's, but may be of any node or user. Missing: it is closed. */
+  /** The certificate may belong to any node or user of the cluster. Without a handler, the socket is closed. */
   readonly onBackupConnection?: ((socket: tls.TLSSocket) => void) | undefined;
   /** A peer whose certificate was refused has accepted this node's. The node ids are unverified. */
   readonly onAcceptedBy?: (nodeIds: readonly string[]) => void;
@@ -151,7 +151,7 @@ export class InboundServer {
       const nowMs = performance.now();
       if (nowMs - heardAtMs > INTERRUPTION_MS) lateUntilMs = nowMs + BACKLOG_MS;
       heardAtMs = nowMs;
-      // On a thin link, the peer's pings wait behind a large message.
+      // On a slow link, the peer's pings wait behind a large message.
       if (member !== 0 && chunk.length >= TLS_RECORD_BYTES) {
         this.#pong(socket);
         this.#options.onArriving?.(member);
@@ -175,7 +175,7 @@ export class InboundServer {
     socket.on('data', onData);
   }
 
-  /** A peer sends its hello only if it accepts this node's certificate. The deadline for newcomers ends a silent one. */
+  /** A peer sends its hello only if it accepts this node's certificate. A silent peer runs into the hello timeout. */
   #refuseCertificate(socket: tls.TLSSocket): void {
     const refusal = refusalOfCertificate(String(socket.authorizationError), negotiatedRelease(socket));
     const claimed = peerNodeIds(socket);
@@ -251,7 +251,7 @@ export class InboundServer {
   }
 }
 
-/** If this process stood still, the peer's bytes wait unread. If the peer did too, it needs a moment to send some. */
+/** If this process was stalled, the peer's bytes are still unread. If the peer was too, it needs time to send. */
 function endIfSilent(socket: Socket): void {
   const { bytesRead } = socket;
   setTimeout(() => socket.bytesRead === bytesRead && socket.destroy(), LAST_CHANCE_MS).unref();

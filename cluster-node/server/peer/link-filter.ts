@@ -39,14 +39,14 @@ export class LinkFilter {
     };
   }
 
-  /** The sender asks whether its message to this member vanishes. */
+  /** Whether a message to this member is dropped. The sender calls this. */
   dropsTo(member: MemberSlot): boolean {
     let drops = false;
     for (const rule of this.#rules) if (rule.to.has(member) && rule.dropsSent?.()) drops = true;
     return drops;
   }
 
-  /** The receiver asks the same. */
+  /** Whether a message from this member is dropped. The receiver calls this. */
   dropsFrom(member: MemberSlot): boolean {
     let drops = false;
     for (const rule of this.#rules) if (rule.from.has(member) && rule.dropsReceived?.()) drops = true;

@@ -28,7 +28,7 @@ import {
 
 const FIRST_RETRY_MS = 20;
 const LAST_RETRY_MS = 1000;
-/** For each of the three round trips that make a connection: TCP, TLS and the hellos. */
+/** The timeout for each of the three round trips that make a connection: TCP, TLS and the hellos. */
 const CONNECT_TIMEOUT_MS = 1500;
 const PING_MS = 500;
 /** A ping leaves up to this much early or late, so that it can travel with a heartbeat. */
@@ -40,7 +40,7 @@ const WRITE_BYTES = 256 * 1024;
 const VECTOR_FRAME_BYTES = 2048;
 
 export interface PeerAddress extends MemberAddress {
-  /** The previous address of a member that moves. It may still be there, so both addresses are tried in turn. */
+  /** The previous address of a member that moves. It may still be there, so both addresses are tried alternately. */
   readonly before?: Pick<MemberAddress, 'address' | 'peerPort'>;
 }
 
@@ -48,7 +48,7 @@ export interface OutboundLinkOptions {
   readonly peer: PeerAddress;
   readonly hello: HelloFrame;
   readonly length: ReportedLogLength;
-  /** The node answered with this hello, which is judged next. */
+  /** The node answered with this hello, which is validated next. */
   readonly onHello?: (hello: HelloFrame) => void;
   /** Why the node that answered with this hello must be refused; null if it is fine. */
   readonly flawOf: (hello: HelloFrame, release: PeerRelease) => string | null;
@@ -113,7 +113,7 @@ export class OutboundLink {
     this.#connect();
   }
 
-  /** Sends with everything else of this event-loop turn, at `flush` or at its end; lost when the connection is down. */
+  /** Sends the frame at `flush`, or at the end of this event loop iteration. It is lost if the connection is down. */
   send(frame: Buffer, isEssential: boolean, request?: RequestId): void {
     if (!this.#isUp) return;
     this.#queue.push({ bytes: frame, isEssential, request });
@@ -267,7 +267,7 @@ export class OutboundLink {
       this.#tellFlaw('largePackets', 'the TLS handshake gets no response, although small packets pass');
   }
 
-  /** One lookup may time out only because this process stood still. */
+  /** One lookup may time out only because this process was stalled. */
   #noteLookup(error: SystemError | null): void {
     if (this.#isClosed) return;
     if (this.#failedLookups > 0) this.#options.onUnresolved?.(error);

@@ -1,5 +1,5 @@
 /**
- * Frames on their way to one peer, bounded in bytes. Paxos tolerates loss, so past the bound old frames are dropped,
+ * Frames queued for one peer, bounded in bytes. Paxos tolerates loss, so past the bound old frames are dropped,
  * heartbeats first.
  */
 import type { RequestId } from '../../shared/contract/cluster/peer.ts';
@@ -21,7 +21,7 @@ interface QueuedFrame {
 export class OutboundQueue {
   #frames: QueuedFrame[] = [];
   #bytes = 0;
-  /** Since the start. */
+  /** The total since the start. */
   droppedFrames = 0;
 
   get isEmpty(): boolean {

@@ -1,11 +1,11 @@
 /**
- * Tells which log entries, snapshots and frames a peer knows. Nodes agree on that in the TLS handshake (ALPN), which
- * those of the first release ignore; they would refuse a longer hello.
+ * Determines which log entries, snapshots and frames a peer knows. Nodes agree on that in the TLS handshake (ALPN),
+ * which nodes of the first release ignore; they would refuse a longer hello.
  */
 import type { TLSSocket } from 'node:tls';
 import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';
 
-/** The newest first, because a server chooses its first that the client knows too. */
+/** Newest first, because a server chooses the first protocol in its list that the client supports. */
 const protocols = new Map<string, PeerRelease>([
   ['synod/9', 'requestedSnapshots'],
   ['synod/8', 'certificateErrors'],

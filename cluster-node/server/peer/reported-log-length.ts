@@ -1,5 +1,5 @@
 /**
- * What one peer is told of the length of this node's log. The peer remembers it (server/members/known-disks.ts), and so
+ * The length of this node's log, as reported to one peer. The peer remembers it (server/members/known-disks.ts), and so
  * notices a disk that comes back without records that it had confirmed.
  */
 
@@ -18,7 +18,7 @@ export class ReportedLogLength {
     this.#log = log;
   }
 
-  /** Until a hello is accepted, this leaves out the records written since the start: they would hide lost ones. */
+  /** Until a hello is accepted, this leaves out the records written since the start: they would hide lost records. */
   get now(): number {
     return this.#reported === null ? this.#log.foundUpTo : this.#log.votedUpTo;
   }

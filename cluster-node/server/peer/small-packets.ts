@@ -1,6 +1,7 @@
 /**
- * Tells a path that loses only large packets from a cut, a lossy link and a frozen peer. A TLS handshake needs packets
- * of full size. A connection that is closed at once needs only small ones, and only a running process closes its end.
+ * Distinguishes a path that loses only large packets from a cut, a lossy link and a frozen peer. A TLS handshake needs
+ * packets of full size. A connection that is closed at once needs only small ones, and only a running process closes
+ * its end.
  */
 import { connect } from 'node:net';
 

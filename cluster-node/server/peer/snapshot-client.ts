@@ -11,7 +11,7 @@ import { negotiatedRelease, releaseAlpnOptions } from './release.ts';
 import { helloMismatch } from './outbound-link.ts';
 import { decodeSnapshotFrame, encodeSnapshotFrame, type SnapshotOffer, type StartPosition } from './snapshot-frames.ts';
 
-/** After this long without data the attempt ends; the received part is kept for the next one. */
+/** After this long without data the attempt ends; the received part is kept for the next attempt. */
 const SILENCE_MS = 10_000;
 /** If a peer stays below this rate, the others are tried first. */
 const LEAST_BYTES_PER_MS = 64;
@@ -28,7 +28,7 @@ export interface SnapshotSink {
   append(parts: readonly Uint8Array[]): Promise<void>;
   /** All bytes have arrived: verifies and keeps the snapshot. If it is damaged, discards it and throws. */
   finish(): Promise<void>;
-  /** The attempt ended early; the received part is kept for the next one. */
+  /** The attempt ended early; the received part is kept for the next attempt. */
   leave(): Promise<void>;
 }
 
@@ -65,7 +65,7 @@ export async function fetchSnapshot(
     readonly minSlot: Slot;
     /** Null: the peer's newest. */
     readonly maxSlot: Slot | null;
-    /** No faster peer is to be had. */
+    /** No faster peer is available. */
     readonly isLastResort?: boolean;
     readonly sink: SnapshotSink;
   },
@@ -101,7 +101,7 @@ export async function fetchSnapshot(
           received - offset < tookMs * LEAST_BYTES_PER_MS
         )
           throw new Error(`only ${received - offset} bytes came in ${formatDuration(tookMs)}`);
-        // Each write costs a turn of the event loop, so it takes all that has arrived.
+        // Each write costs an event loop iteration, so write everything that has arrived.
         const parts: Uint8Array[] = [];
         do {
           const chunk = decodeSnapshotFrame(await bodies.next());

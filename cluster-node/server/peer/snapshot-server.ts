@@ -1,6 +1,6 @@
 /**
  * Gives a snapshot file to a peer that is far behind, over a connection of its own, so that no
- * heartbeat waits behind megabytes. It is paced: a piece is read when the kernel has accepted the previous one, at no
+ * heartbeat waits behind megabytes. It is paced: a chunk is read when the kernel has accepted the previous chunk, at no
  * more than BYTES_PER_SECOND, because the running cluster needs the disk and the event loop too.
  */
 import type { Socket } from 'node:net';
@@ -16,10 +16,10 @@ import {
 } from './snapshot-frames.ts';
 
 const CHUNK_BYTES = 128 * 1024;
-/** Each read waits for a turn of a busy event loop, so it serves several chunks. */
+/** Each read waits for an iteration of a busy event loop, so it serves several chunks. */
 const PART_BYTES = 8 * CHUNK_BYTES;
 const BYTES_PER_SECOND = 512 * 1024 * 1024;
-/** So much is sent before pacing begins. A small state then arrives at the speed of the link. */
+/** This many bytes are sent before pacing begins. A small state then arrives at the speed of the link. */
 const UNPACED_BYTES = 64 * 1024 * 1024;
 /** Timeout for a receiver that reads nothing: it is dead or its disk is full. */
 const STALLED_MS = 30_000;

@@ -45,7 +45,7 @@ export interface PeerTransportOptions {
   readonly meter?: PeerMeter;
   /** Why the sender of this hello must be refused although its certificate is valid; null if it is fine. */
   readonly flawOf: (hello: HelloFrame, release: PeerRelease) => string | null;
-  /** Likewise for a member that has this many records on its disk now. */
+  /** Like `flawOf`, for a member that reports this many records on its disk. */
   readonly flawOfLog: (from: MemberSlot, syncedUpTo: number) => string | null;
   /** Whether a request that waits to be forwarded is this node's own, and no longer wanted. */
   readonly isAbandoned?: (request: RequestId) => boolean;
@@ -78,7 +78,7 @@ export class PeerTransport {
   readonly #options: PeerTransportOptions;
   readonly #links = new Map<MemberSlot, { readonly peer: PeerAddress; readonly link: OutboundLink }>();
   readonly #strangers = new Map<MemberSlot, MemberAddress>();
-  /** These outlast the links. */
+  /** The log length reported to each peer, which is kept when a link is replaced. */
   readonly #lengths = new Map<MemberSlot, ReportedLogLength>();
   /** Members whose log is shorter than it was. */
   readonly #forgetful = new Set<MemberSlot>();
@@ -120,7 +120,7 @@ export class PeerTransport {
         if (message.kind === 'stateDigest') options.onDigest(from, message);
         else if (message.kind === 'memberCall') options.onMemberCall(from, message);
         else if (message.kind === 'forward' && isLate)
-          // Its client may have gone and written a newer value since. If the client still waits, its node sends it again.
+          // The request's client may have left and written a newer value since. If it still waits, its node resends.
           this.send(from, { kind: 'forwardRefused', request: message.request, reason: 'busy' });
         else options.onMessage(from, message);
       },
@@ -165,7 +165,7 @@ export class PeerTransport {
       if (totals && link?.isUp === false) totals.sendFailures += 1;
       return;
     }
-    // Its log would grow, and look complete after its next start.
+    // The member has lost records. New entries would make its log appear complete after its next start.
     if (this.#forgetful.has(to) && message.kind !== 'memberCall') return;
     const isEssential = message.kind !== 'heartbeat' && message.kind !== 'heartbeatReply';
     const frame = this.#frameOf(message);
@@ -181,7 +181,7 @@ export class PeerTransport {
     this.#options.filter.delay(to, sent[0].length, () => this.#links.get(to)?.link.send(...sent));
   }
 
-  /** Sends now what would otherwise be sent at the end of the turn. */
+  /** Sends now what would otherwise be sent at the end of the event loop iteration. */
   flush(): void {
     for (const { link } of this.#links.values()) link.flush();
   }

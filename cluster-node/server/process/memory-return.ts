@@ -8,7 +8,7 @@ import { residentBytes } from './resident-bytes.ts';
 
 const MIB = 2 ** 20;
 const POLL_MS = 2000;
-/** A node is calm after it has used less than this share of a core for so long. */
+/** A node is calm after it has used less than this share of a core for this long. */
 const CALM = { load: 0.25, ms: 6000 };
 /** V8 shrinks its heap eight seconds after a full collection. */
 const SHRINK_MS = 12_000;
@@ -16,7 +16,7 @@ const SHRINK_MS = 12_000;
 const REST_MS = 60_000;
 /** What a node needs besides its store once it is warm. Shrinking below this would only discard compiled code. */
 const OWN_BYTES = 160 * MIB;
-/** Less is not worth a collection. */
+/** Freeing less than this does not justify a collection. */
 const WORTH = { bytes: 16 * MIB, ofStore: 1 / 32 };
 
 export interface ProcessMemory {

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Logger } from 'pino';
 
-/** Interval at which a starting node asks for more time. A start may take any time as long as the event loop turns. */
+/** Interval at which a starting node asks for more time. A start may take any time as long as the event loop runs. */
 const STARTING_BEAT_MS = 5_000;
 const EXTENSION_USEC = 30_000_000;
 /** Notifications in each watchdog interval, so two may be lost or late. */
@@ -113,7 +113,7 @@ class SystemdNotifyChannel {
       stdin.write(`${assignments.map((one = '') => one.replace(/[\t\n]/g, ' ')).join('\t')}\n`);
   }
 
-  /** When this process has ended, the next message starts another. */
+  /** If the helper process has exited, the next message starts a new helper. */
   #start(): ChildProcess {
     const child = spawn('/bin/sh', ['-c', PASS_ON], { stdio: ['pipe', 'ignore', 'inherit'] });
     const forget = (error?: Error) => {

@@ -38,7 +38,7 @@ const RARE_FULL_COLLECTIONS = '--heap-growing-percent=300';
  * run time, this leaves the size of the young generation as it is.
  */
 const EARLY_FREEING = '--scavenger-max-new-space-capacity-mb=4';
-/** Once a flag has changed, V8 rejects the code that Node brings compiled. So the log's thread should have loaded by then. */
+/** Once a flag changes, V8 rejects Node's precompiled code. This delay lets the log's thread load first. */
 const LOADED_AFTER_MS = 1000;
 
 /**

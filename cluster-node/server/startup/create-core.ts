@@ -8,9 +8,9 @@ import type { RecoveredNode } from './recover.ts';
 
 export const CORE_LIMITS = {
   maxUndecidedSlots: 4096,
-  /** Hosts in one building. */
+  /** The round-trip time between hosts in one building. */
   nearMs: 3,
-  /** For the leader's proposals, and again for requests of this node's clients. */
+  /** Applies separately to the leader's proposals and to the requests of this node's clients. */
   maxUndecidedBytes: 64 * 1024 * 1024,
   maxBatchBytes: 1024 * 1024,
 } as const;

@@ -1,4 +1,4 @@
-/** Follows the file of a node's duties. The node goes on with the last usable one if the file is damaged. */
+/** Monitors the file of a node's duties. If the file is damaged, the node keeps its last valid duties. */
 import { readFile, stat } from 'node:fs/promises';
 import type { Logger } from 'pino';
 import type { DutiesFile } from '../../shared/contract/services/duties.ts';
@@ -21,7 +21,7 @@ export class DutiesMonitor {
     this.#logger = logger;
   }
 
-  /** 0: it has no duties. */
+  /** 0: the node has no duties. */
   get revision(): number {
     return this.#file?.duties.revision ?? 0;
   }
@@ -45,7 +45,7 @@ export class DutiesMonitor {
 
   async poll(): Promise<void> {
     const found = await this.#readChanged().catch((error: NodeJS.ErrnoException) =>
-      // Other errors, such as a lack of descriptors, may pass.
+      // Other errors, such as a lack of descriptors, may be transient.
       error.code === 'ENOENT' ? { identity: null, file: null } : null,
     );
     this.#isAbsent = found?.identity === null;

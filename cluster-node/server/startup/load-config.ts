@@ -38,7 +38,7 @@ export interface LoadedConfig {
   readonly contacts: readonly MemberAddress[];
   /** Absolute. */
   readonly dataDir: string;
-  /** The note that this node has run before. It is outside the data folder. */
+  /** The file that records that this node has run before. It is outside the data folder. */
   readonly firstStartPath: string;
   readonly dutiesPath: string;
   readonly drivesPath: string;
@@ -48,7 +48,7 @@ export interface LoadedConfig {
   /** The snapshot that this node begins with; null: it begins empty, or joins others. */
   readonly seed: SeedSnapshot | null;
   readonly certificates: NodeCertificates;
-  /** Both always have the texts of `certificates` that are in use now. */
+  /** This field and `clientTls` always hold the current PEM texts of `certificates`. */
   readonly peerTls: TlsPems;
   /** null: clients speak plain HTTP/2. */
   readonly clientTls: TlsPems | null;

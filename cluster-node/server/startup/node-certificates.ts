@@ -34,7 +34,7 @@ interface Both<T> {
 }
 
 interface Files extends Both<TlsFiles> {
-  /** It need not exist. */
+  /** This file is optional. */
   readonly trust?: PemFile | null;
 }
 
@@ -45,13 +45,13 @@ export class CertificateError extends Error {
   override readonly name = 'CertificateError';
 }
 
-/** Unlike a wrong file, this passes: with a change of rights, or when a disk is mounted. */
+/** Unlike an invalid file, this error is transient: it ends when permissions change or a disk is mounted. */
 export class KeyUnreadableError extends CertificateError {}
 
 export interface CertificateListener {
-  /** The files are in use. `isNew`: they differ from those of before. */
+  /** The files are in use. `isNew`: they differ from the previous files. */
   readonly onUsable: (isNew: boolean) => void;
-  /** The node goes on with the certificates that it has, but could not work with these files. */
+  /** The files are unusable, so the node keeps its current certificates. */
   readonly onUnusable: (reason: string) => void;
 }
 
@@ -82,12 +82,12 @@ export class NodeCertificates {
     return { ...this.#loaded, revoked: this.#revoked.length };
   }
 
-  /** From its file and from its peers. It never shrinks. */
+  /** The revocations from the node's file and from its peers. The list never shrinks. */
   get revoked(): readonly RevokedCertificate[] {
     return this.#revoked;
   }
 
-  /** Refuses these too from now on. True if one of them is new. */
+  /** Refuses these certificates too from now on. True if any of them is newly revoked. */
   revoke(more: readonly RevokedCertificate[]): boolean {
     const isNew = this.#note(more);
     if (isNew && this.client !== null) this.#useForClients(this.client);
@@ -142,7 +142,7 @@ export class NodeCertificates {
   }
 }
 
-/** Changes with any of the files, and costs a quarter of reading them. null: only reading tells. */
+/** A value that changes with any of the files, at a quarter of the cost of reading them. null: they must be read. */
 async function identityOf(files: Files): Promise<string | null> {
   let identity = '';
   for (const path of new Set(filesOf(files).map((file) => file.path))) {
@@ -203,7 +203,7 @@ function isSignedByOne({ ca, cert }: TlsPems): boolean {
   return parseCertificates(cert).some((one) => parseCertificates(ca).some(({ publicKey }) => one.verify(publicKey)));
 }
 
-/** A certificate is useless after its own end, and after that of the authority that signed it. */
+/** A certificate becomes unusable when either it or its signing CA expires. */
 function endOf({ ca, cert }: TlsPems): number {
   const certificate = new X509Certificate(cert);
   const signers = parseCertificates(ca).filter((authority) => certificate.verify(authority.publicKey));

@@ -55,7 +55,7 @@ interface RecoveryParts {
   readonly onProgress: (doing: string) => void;
 }
 
-/** The peers are asked while the state is rebuilt, so that a start never waits for an absent one. */
+/** The peers are asked while the state is rebuilt, so that a start never waits for an absent peer. */
 export async function recoverNode(parts: RecoveryParts): Promise<RecoveredNode> {
   const { storage, snapshots, logger, onProgress } = parts;
   const { decidedUpTo } = storage.recovered;

@@ -16,7 +16,7 @@ const WRITES = 20;
 const TICK_MS = 10;
 const GIVE_UP_MS = 10_000;
 
-/** Resolves with the members that led, in turn. Other work of the event loop goes on meanwhile. */
+/** Resolves with the members that led, in order. Other work of the event loop continues meanwhile. */
 export async function warmUpElections(): Promise<MemberSlot[]> {
   const members = [1, 2, 3];
   const cores = members.map((self) => new PaxosCore(optionsOf(self, members), null));

@@ -46,7 +46,7 @@ async function* chunksOf(path: string, keepsHistory: boolean): AsyncGenerator<Ui
     }
     for (const chunk of importDatabase({ bytes: (await handle.stat()).size, read }, { keepsHistory })) {
       yield chunk;
-      // Timers tell the service manager that the node is still starting.
+      // Yield, so that timers can notify the service manager that the node is still starting.
       await nextTurn();
     }
   } finally {

@@ -19,7 +19,7 @@ export class LogChecksums {
     return this.#last;
   }
 
-  /** Forgets the earlier ones unless the slot follows the last: a snapshot has replaced the state. */
+  /** If `slot` does not follow the last slot, a snapshot has replaced the state, and earlier checksums are dropped. */
   note(slot: Slot, checksum: number): void {
     if (slot !== this.#last + 1) this.#first = slot;
     else if (slot - this.#first === this.#ring.length) this.#first += 1;
@@ -32,7 +32,7 @@ export class LogChecksums {
     return slot < this.#first || slot > this.#last ? null : (this.#ring[slot % this.#ring.length] as number);
   }
 
-  /** For the next start, which cannot compute those of the slots that a snapshot covers. */
+  /** For the next start, which cannot compute the checksums of the slots that a snapshot covers. */
   encode(): Buffer {
     const bytes = Buffer.alloc((this.#last - this.#first + 3) * NUMBER_BYTES);
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -43,7 +43,7 @@ export class LogChecksums {
     return bytes;
   }
 
-  /** Begins at a snapshot. What was saved is taken over if it is undamaged and leads to this very state. */
+  /** Begins at a snapshot. The saved checksums are reused if they are intact and lead to exactly this state. */
   begin(slot: Slot, checksum: number, saved: Buffer | null): void {
     const numbers = numbersIn(saved ?? Buffer.alloc(0));
     const earlier = numbers.subarray(1);

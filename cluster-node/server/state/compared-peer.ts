@@ -14,16 +14,16 @@ interface Claim {
 
 export class ComparedPeer {
   readonly member: MemberSlot;
-  /** It runs a release that sends no reports. */
+  /** The peer runs a release that sends no reports. */
   isEarlier = false;
   /** The lowest slot at which the checksums were seen to differ. This outlasts the connection. */
   differsAt: Slot | null = null;
   /** A majority agreed with this node at `differsAt`. */
   isOutvoted = false;
   saysItIsOdd = false;
-  /** It has decided another value there than this node has accepted. Once that slot is applied, the checksums tell. */
+  /** A slot in which the peer decided a value other than this node accepted. Once applied, checksums settle it. */
   contradictsAt: Slot | null = null;
-  /** The last one since it connected or was silent. */
+  /** The peer's latest report since it last connected or was silent. */
   report: LogChecksumReport | null = null;
   /** Set for every message; `tick` turns it into a time, which keeps the clock off that path. */
   wasHeard = false;
@@ -32,7 +32,7 @@ export class ComparedPeer {
   isPresent = false;
   #isCompared = false;
   #agreedUpTo: Slot = -1;
-  /** A claim about a slot that this node has yet to apply. It is the oldest, so that a node that is behind reaches it. */
+  /** A claim about a slot that is not applied here yet. The oldest is kept, so that a lagging node can reach it. */
   #ahead: Claim | null = null;
 
   constructor(member: MemberSlot, nowMs: number) {
@@ -44,7 +44,7 @@ export class ComparedPeer {
     return this.differsAt !== null || this.contradictsAt !== null || this.saysItIsOdd;
   }
 
-  /** Also true if the two have no slot in common: then they are compared once the one behind has caught up. */
+  /** Also true if the two nodes have no slot in common: they are then compared once the lagging node catches up. */
   get isCompared(): boolean {
     return this.#isCompared || this.isEarlier;
   }
@@ -57,7 +57,7 @@ export class ComparedPeer {
     return this.#agreedUpTo >= slot && !this.differs;
   }
 
-  /** Whether its log is confirmed under this leader or a later one. */
+  /** Whether the peer's log is confirmed under this leader or a later one. */
   servesUnder(ballot: Ballot): boolean {
     return (this.report?.servesUnder ?? -1) >= ballot;
   }
@@ -67,7 +67,7 @@ export class ComparedPeer {
     this.#forgetAgreement();
     this.isPresent = true;
     this.heardAtMs = nowMs;
-    // It may have built its state again, and can show that only after it has caught up.
+    // The peer may have rebuilt its state, and can show that only after it has caught up.
     if (isEarlier) this.forgetDifference();
   }
 
@@ -129,7 +129,7 @@ export class ComparedPeer {
       this.#agreedUpTo = -1;
       return;
     }
-    // Agreement before the place where they part means nothing, unless the peer no longer has more than that.
+    // Agreement before the point of divergence proves nothing, unless the peer's log no longer reaches that point.
     if (this.differsAt !== null && slot < Math.min(this.differsAt, this.report?.slot ?? this.differsAt)) return;
     this.differsAt = null;
     this.isOutvoted = false;

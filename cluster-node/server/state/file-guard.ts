@@ -22,7 +22,7 @@ export interface DataFileGuardParts {
   readonly snapshots: Pick<SnapshotManager, 'newestFile' | 'takeNow'>;
   readonly alarms: Pick<Alarms, 'raise' | 'raiseFor' | 'clear'>;
   readonly state: () => InstalledState;
-  /** What the acceptor holds above this slot; null while some of that must still be repaired from the peers. */
+  /** The accepted entries above this slot; null while some of them must still be repaired from the peers. */
   readonly acceptedAbove: (slot: Slot) => readonly PaxosEntry[] | null;
   /** The log's records up to this sequence number are on disk, in files that exist. */
   readonly onDurable: (upTo: number) => void;
@@ -60,7 +60,7 @@ export class DataFileGuard {
     return this.#loss === null ? 0 : nowMs - this.#loss.sinceMs;
   }
 
-  /** Looks at the files and tries once to mend what is lost. Resolves with whether log or snapshot was. Never rejects. */
+  /** Checks the files, and tries once to repair losses. True if the log or a snapshot was lost. Never rejects. */
   poll(): Promise<boolean> {
     this.#checking ??= this.#poll().finally(() => {
       this.#checking = null;
@@ -68,14 +68,14 @@ export class DataFileGuard {
     return this.#checking;
   }
 
-  /** The same, for a caller who must know about this moment: a look under way may have passed the file already. */
+  /** Like `poll`, but always runs a new check, because a check in progress may already have passed the file. */
   async recheck(): Promise<boolean> {
     return (await this.#checking) === true || this.poll();
   }
 
   async #poll(): Promise<boolean> {
     const { alarms, onDurable } = this.#parts;
-    // A disk that cannot even be asked fails the log's next write.
+    // Errors are ignored: if the disk cannot even be queried, the log's next write fails.
     if (this.#loss === null) this.#note(await this.#lost().catch(() => []));
     if (this.#loss === null) return false;
     try {
@@ -97,7 +97,7 @@ export class DataFileGuard {
     return isOfState;
   }
 
-  /** Some losses show only once, so one of the state is kept until it is mended. */
+  /** Some losses are detected only once, so a loss of log or snapshot is remembered until it is repaired. */
   #note(lost: readonly LostFile[]): void {
     if (lost.length === 0 || this.#loss?.isOfState) return;
     const { dataDir, storage } = this.#parts;
@@ -117,7 +117,7 @@ export class DataFileGuard {
   async #rewriteState(): Promise<void> {
     const { storage, snapshots, state, acceptedAbove } = this.#parts;
     let start = { slot: 0, segment: 0 };
-    // The new log must hold everything above the snapshot, so both begin in one turn.
+    // The new log must hold everything above the snapshot, so both begin in one event loop iteration.
     await snapshots.takeNow(state, (slot) => {
       const entries = acceptedAbove(slot);
       if (entries === null) throw new Error('damaged entries must first be repaired from the peers');

@@ -1,4 +1,4 @@
-/** Checks what the start has put off, once the node serves: the sealed segments, and the SHA-256 of its snapshot. */
+/** Runs the checks that startup deferred until the node serves: the sealed segments, and the snapshot's SHA-256. */
 import type { Logger } from 'pino';
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import { DataDamagedError, isNotFoundError, isOutOfDescriptors, SnapshotDigestError } from '../../storage/errors.ts';

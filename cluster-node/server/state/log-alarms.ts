@@ -10,7 +10,7 @@ type Members = Pick<NodeMembership, 'slots' | 'nameOf'>;
 
 const OUT = 'it serves no clients, does not vote and keeps its data. Acknowledged writes may be on one side only';
 
-/** null: this node takes part, or its doubt may pass in a moment. */
+/** null: this node participates normally, or the doubt about its log may be resolved soon. */
 export function localDivergenceAlarm({ standing, differences, oddAt }: Compared, members: Members): Alarm | null {
   if (standing === 'odd')
     return { kind: 'logDiffers', text: `its log differs from the majority's at slot ${oddAt} or before: ${OUT}` };

@@ -3,8 +3,9 @@
  * under each new leader, and twice a second. Paxos gives all nodes the same log unless a disk forgets what it has
  * confirmed. Then two values can be chosen for one slot, and only this comparison shows it.
  *
- * Two nodes that differ take nothing from each other. The one that a majority agrees with goes on, and the other is odd.
- * Until that is known, neither takes part. This file has no clock and does no I/O, so the simulator runs it too.
+ * Two nodes that differ take nothing from each other. The node that a majority agrees with continues, and the other has
+ * diverged (is "odd"). Until that is known, neither takes part. This file has no clock and does no I/O, so the
+ * simulator runs it too.
  */
 import { type Ballot, ballotMemberSlot, type MemberSlot, type Slot } from '../../shared/contract/cluster/ballot.ts';
 import {
@@ -37,7 +38,7 @@ export interface LogComparisonParts {
   readonly configuration: () => Configuration;
   readonly heartbeatMs: number;
   readonly electionTimeoutMs: number;
-  /** The slot at which an earlier run found this node odd, or null. */
+  /** The slot at which an earlier run found that this node had diverged, or null. */
   readonly oddAt: Slot | null;
   readonly send: (to: MemberSlot, report: LogChecksumReport) => void;
   /** `standing` or `differences` has changed. */
@@ -46,18 +47,18 @@ export interface LogComparisonParts {
 
 export interface LogDifference {
   readonly member: MemberSlot;
-  /** The logs part at this slot or before it. null: no checksums were seen to differ. */
+  /** The logs diverge at this slot or before it. null: no checksums were seen to differ. */
   readonly slot: Slot | null;
-  /** It is the member that differs from the majority. */
+  /** The other member, rather than this node, differs from the majority. */
   readonly isOdd: boolean;
 }
 
 export class LogComparison {
   standing: LogAgreement;
   differences: readonly LogDifference[] = [];
-  /** This node is odd until a majority agrees with it at this slot. */
+  /** This node counts as diverged until a majority agrees with it at this slot. */
   oddAt: Slot | null;
-  /** Its checksum differs from another node's and it has no majority on its side, so it neither votes nor learns. */
+  /** This node's checksum differs from a peer's and no majority agrees with it, so it neither votes nor learns. */
   isApart: boolean;
   readonly #parts: LogComparisonParts;
   readonly #peers = new Map<MemberSlot, ComparedPeer>();
@@ -99,7 +100,7 @@ export class LogComparison {
     this.#report(peer, true);
   }
 
-  /** A message that takes long to arrive is no silence. Otherwise it would be refused each time that it is sent. */
+  /** A slowly arriving message does not count as silence, or it would be refused each time that it is sent. */
   onArriving(from: MemberSlot): void {
     const peer = this.#peers.get(from);
     if (peer !== undefined) peer.wasHeard = true;
@@ -117,7 +118,7 @@ export class LogComparison {
     return peer.isCompared || !('entries' in message) || (message.kind === 'accept' && message.entries.length === 0);
   }
 
-  /** A peer may agree with all that this node has, and go on differently than the leader does. */
+  /** A peer's log may match all of this node's log, and then diverge from the leader's. */
   #isOnLeadersSide(peer: ComparedPeer): boolean {
     const ballot = this.#ballot;
     return ballot === 0 || peer.isEarlier || peer.member === ballotMemberSlot(ballot) || peer.servesUnder(ballot);
@@ -132,13 +133,13 @@ export class LogComparison {
     if (report.asks) this.#report(peer, false);
   }
 
-  /** All that a node of an earlier release tells: the hash of the keys' changes, at every 1,024th slot. */
+  /** Nodes of earlier releases report only the hash of the key changes, at every 1,024th slot. */
   onChangesHash(from: MemberSlot, slot: Slot, hash: number): void {
     this.#peers.get(from)?.onChangesHash({ slot, checksum: hash }, this.#parts.checksums);
     this.#judge();
   }
 
-  /** The core has refused to learn a slot from this peer. This node goes on without it, if the others let it. */
+  /** The core has refused to learn a slot from this peer. This node continues without the peer, if the others agree. */
   onContradicted(from: MemberSlot, slot: Slot): void {
     const peer = this.#peers.get(from);
     if (peer !== undefined && slot > this.#parts.checksums.lastSlot) peer.contradictsAt = slot;
@@ -171,7 +172,7 @@ export class LogComparison {
   tick(nowMs: number): void {
     const { heartbeatMs, electionTimeoutMs, configuration } = this.#parts;
     if (nowMs < this.#dueAtMs) return;
-    // If this node itself stood still, the others were not silent. An idle one ticks every second heartbeat.
+    // If this node itself was stalled, the others were not silent. An idle node ticks every second heartbeat.
     const wasStalled = nowMs - this.#dueAtMs > 2 * heartbeatMs;
     this.#dueAtMs = nowMs + heartbeatMs;
     this.#nowMs = nowMs;
@@ -184,7 +185,7 @@ export class LogComparison {
     // Time alone changes nothing for a node that agrees with all.
     if (this.standing !== 'agreed' || this.differences.length > 0) this.#judge();
     const isWaiting = this.standing === 'unconfirmed' || this.standing === 'inDoubt';
-    // So a report comes first after any silence for which the peer compares again.
+    // With this interval, a report is the first message after any silence that makes the peer compare again.
     const everyMs = Math.min(REPORT_MS, electionTimeoutMs);
     for (const peer of this.#peers.values()) {
       const asks = peer.isPresent && (isWaiting || !peer.isCompared);
@@ -243,14 +244,14 @@ export class LogComparison {
     return this.#count(voters, (peer) => peer.agreesAt(slot)) >= majorityOf(voters.length);
   }
 
-  /** Whoever can serve without this comparison must be able to serve with it, so this asks for no more than a write does. */
+  /** Requires no more nodes than a write does, so that the comparison does not reduce availability. */
   #isConfirmedAt(slot: Slot): boolean {
     if (slot === 0) return true;
     const configuration = this.#parts.configuration();
     const voters = votersOf(configuration);
     const needed = Math.min(majorityOf(voters.length), quorumSizesOf(configuration).phase2);
     if (this.#count(voters, (peer) => peer.agreesAt(slot)) >= needed) return true;
-    // A node that reaches few others takes the word of one that is confirmed, or that cannot be asked.
+    // A node that reaches few peers trusts a peer that is confirmed, or that cannot be asked.
     return [...this.#peers.values()].some((peer) =>
       peer.isEarlier ? peer.isPresent && !peer.differs : peer.agreesAt(slot) && peer.servesUnder(this.#ballot),
     );

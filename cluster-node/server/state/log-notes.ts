@@ -19,7 +19,7 @@ const differingCodec: StateCodec<ReadonlyMap<MemberSlot, Slot>> = {
   encode: (differing) => [...differing].map(([member, slot]) => `${member} ${slot}\n`).join(''),
 };
 
-/** A note that is missing or cannot be written only delays a finding until the nodes next meet. */
+/** A missing or unwritable file only delays detecting a divergence until the nodes next connect. */
 export class LogComparisonFiles {
   readonly #oddAt: StateFile<Slot>;
   readonly #differing: StateFile<ReadonlyMap<MemberSlot, Slot>>;
@@ -40,7 +40,7 @@ export class LogComparisonFiles {
     void this.#oddAt.write(slot);
   }
 
-  /** The members whose logs differed from this node's, each with a slot by which they had parted. */
+  /** The members whose logs differed from this node's, each with a slot by which they had diverged. */
   async readDiffering(): Promise<Map<MemberSlot, Slot>> {
     return new Map(await this.#differing.read());
   }

@@ -1,4 +1,4 @@
-/** Trims the log below a snapshot, but keeps a bounded part of what the backups' store does not have yet. */
+/** Trims the log below a snapshot, but keeps a bounded part of the log that is not archived yet. */
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { SnapshotRule } from '../../kv/snapshot-schedule.ts';
 import { productionLogSizes } from '../../storage/sizes.ts';
@@ -31,7 +31,7 @@ export class LogTrimmer {
     void this.#log.trimBelow(snapshotSlot, snapshotSlot + 1 - this.#keptFrom()).catch(() => undefined);
   }
 
-  /** `mostBytes` counts below the snapshot. What is no longer needed goes at once, since the next snapshot may be far. */
+  /** `mostBytes` limits the log below the snapshot. Trims at once, since the next snapshot may be far off. */
   keep(retention: { readonly fromSlot: Slot; readonly mostBytes: number } | null): void {
     this.#retention = retention;
     const log = this.#log;

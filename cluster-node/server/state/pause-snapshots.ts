@@ -9,7 +9,7 @@ import type { SnapshotManager } from './snapshots.ts';
 import type { StateManager } from './state-manager.ts';
 
 const PAUSE_MS = 500;
-/** What a new snapshot must save a start, in bytes of a snapshot. */
+/** The minimum startup work that a new snapshot must save, measured in snapshot bytes. */
 const WORTH = { bytes: 16 * 1024 * 1024, ofSnapshot: 1 / 4 };
 
 interface NewestSnapshot {
@@ -37,9 +37,9 @@ export class IdleSnapshots {
     if (this.isDue(appliedUpTo, { slot, fileBytes, compactedBytes }, nowMs)) state.takeSnapshot();
   }
 
-  /** True once in a pause at most. */
+  /** Returns true at most once per pause. */
   isDue(slot: Slot, newest: NewestSnapshot, nowMs: number): boolean {
-    // The time after a start is no pause.
+    // Idle time right after a start does not count as a pause.
     if (slot !== (this.#slot ?? slot)) this.#dueAtMs = nowMs + PAUSE_MS;
     this.#slot = slot;
     if (nowMs < this.#dueAtMs) return false;

@@ -15,7 +15,7 @@ export async function withPreallocatedSlabs<T>(build: () => Promise<T>): Promise
   const take = () => {
     const slab = ready.pop();
     if (slab !== undefined) ahead -= 1;
-    // Those left over were touched in vain, which a small state would feel. After a failure, slabs come the usual way.
+    // Unused slabs are wasted work, which would slow a small state. After a failure, slabs are allocated on demand.
     for (; ahead < Math.min(taken, SLABS_AHEAD); ahead++)
       touchedSlab().then(
         (touched) => ready.push(touched),

@@ -1,7 +1,7 @@
 /**
  * Finds out whether this node is a true replica, and acts on the answer. A node whose log differs from the majority's
- * stands apart and keeps its data, which may be the only copy of acknowledged writes. A node with the same log and another
- * state builds its state again.
+ * stops participating and keeps its data, which may be the only copy of acknowledged writes. A node with the same log
+ * and a different state rebuilds its state.
  */
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 import type { LogChecksumReport } from '../../shared/contract/cluster/log-report.ts';
@@ -109,7 +109,7 @@ export class ReplicaCheck {
     const wasCompared = this.logs.isCompared(from);
     this.logs.onReport(from, report);
     this.#noteDiffering();
-    // Only now, because the snapshots of different logs say nothing about memory.
+    // Wait until the logs are compared, because snapshots of different logs say nothing about memory faults.
     if (!wasCompared && this.logs.isCompared(from)) this.#tellContent(from, this.#parts.audit.newest());
   }
 
@@ -119,7 +119,7 @@ export class ReplicaCheck {
     this.#noteDiffering();
   }
 
-  /** Nodes of earlier releases compare this; the others ignore it. */
+  /** Nodes of earlier releases compare the hash of the key changes; newer nodes ignore it. */
   #tellChanges(to: MemberSlot, slot: Slot): void {
     const checksum = this.#parts.checksums.at(slot);
     if (checksum === null || slot === 0) return;

@@ -1,7 +1,7 @@
 /**
- * Decides whether a member that asks for old entries is told to fetch the snapshot instead, although the log still has
- * them. The member may be unable to fetch it, for example for lack of space. So if it asks again it gets the log, and no
- * further offer until it has passed that snapshot.
+ * Decides whether a member that asks for old entries is directed to fetch the snapshot instead, although the log still
+ * has them. The member may be unable to fetch it, for example for lack of space. So if it asks again it gets the log,
+ * and no further offer until it has passed that snapshot.
  */
 import type { MemberSlot, Slot } from '../../shared/contract/cluster/ballot.ts';
 
@@ -28,7 +28,7 @@ export class SnapshotOffers {
   /** For each member, the slot of the last snapshot that it was offered. */
   readonly #offered = new Map<MemberSlot, Slot>();
 
-  /** True counts as an offer. */
+  /** Returning true records the offer. */
   offers({ to, fromSlot, snapshot, logBytes }: SnapshotChoice): boolean {
     const slots = snapshot.slot + 1 - fromSlot;
     const isQuicker = slots > 0 && snapshot.fileBytes + FETCH_COST_BYTES < logCostBytes(slots, logBytes);

@@ -30,8 +30,8 @@ const COMPARISON_MS = 1000;
 const LEADER_ANSWER_MS = 500;
 const POLL_MS = 10;
 /**
- * A request after this long a silence begins another catch-up. Each gets one snapshot at most: a member on a slow link is
- * far behind again after every transfer, and would never finish.
+ * A request after this long a silence begins another catch-up. Each catch-up gets one snapshot at most: a member on a
+ * slow link is far behind again after every transfer, and would never finish.
  */
 const CATCH_UP_GAP_MS = 10_000;
 /** A voter further behind would reach the slot too late. */

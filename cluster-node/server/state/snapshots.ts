@@ -48,21 +48,21 @@ export interface InstalledState {
 }
 
 interface Urgency {
-  /** A lagging member waits for it. */
+  /** A lagging member waits for this snapshot. */
   readonly isRequested?: boolean;
   /** While this is true, the snapshot does not wait for the load, because it keeps compacted versions in memory. */
   readonly isMemoryTight?: (() => boolean) | undefined;
 }
 
-/** A state that is fixed, to be written. */
+/** A fixed view of the state, which is waiting to be written. */
 interface FixedState extends Urgency {
   readonly machine: KeyValueMachine;
   readonly view: MachineSnapshot;
   readonly configuration: Configuration;
   readonly onTaken?: (snapshot: SnapshotInfo) => void;
-  /** It only shortens the next start: the log is not trimmed for it. */
+  /** The snapshot only shortens the next start: the log is not trimmed for it. */
   readonly isExtra?: boolean;
-  /** It is taken in a pause or on request, so other nodes may not take it. */
+  /** The snapshot is taken in a pause or on request, so other nodes may not take it. */
   readonly isUnscheduled?: boolean;
 }
 
@@ -72,7 +72,7 @@ export interface WantedSnapshot {
   readonly minSlot: Slot;
   /** A partly fetched snapshot is worth finishing when it is of this slot or later. */
   readonly begunFrom: Slot;
-  /** Receives a sentence that says why a peer could not supply one. */
+  /** Receives a sentence that says why a peer could not supply a snapshot. */
   readonly onTrouble: (text: string) => void;
 }
 
@@ -106,9 +106,9 @@ export class SnapshotManager {
   readonly #parts: SnapshotManagerParts;
   readonly #stop = new AbortController();
   #taking: Promise<unknown> | null = null;
-  /** The newest one that fell due while another was written. */
+  /** The newest snapshot that became due while another was being written. */
   #waiting: FixedState | null = null;
-  /** The newest snapshot that is no extra one. The log is trimmed up to it after the next. */
+  /** The slot of the newest snapshot, not counting extra snapshots. The next snapshot trims the log up to here. */
   #trimSlot: Slot = 0;
   #retryAtMs = Number.POSITIVE_INFINITY;
   #fetching: Promise<InstalledState | null> | null = null;
@@ -142,7 +142,7 @@ export class SnapshotManager {
     return this.#isUncompared(this.newestSlot) ? (this.#unscheduled?.before ?? null) : this.#newest;
   }
 
-  /** Whether none is being written or fetched, or waits to be compared. */
+  /** Whether no snapshot is being written or fetched, or waits to be compared. */
   get isAtRest(): boolean {
     return this.#taking === null && this.#fetching === null && !this.#isUncompared(this.newestSlot);
   }
@@ -161,7 +161,7 @@ export class SnapshotManager {
     this.#hurry.abort();
   }
 
-  /** The others may have missed a pause or a request. Then nobody would notice if this node passed on damaged memory. */
+  /** Peers may lack an unscheduled snapshot. Without a comparison, this node could spread damaged memory unnoticed. */
   #isUncompared(slot: Slot): boolean {
     return slot === this.#unscheduled?.slot && slot > this.#parts.audit.agreedContentUpTo;
   }
@@ -171,7 +171,7 @@ export class SnapshotManager {
     return newest && { path: this.#parts.store.pathOf(newest.slot), sizeBytes: newest.fileBytes };
   }
 
-  /** Writes the machine as it is now, after the snapshot that is being written. An extra one waits only if requested. */
+  /** Snapshots the current machine, after any write in progress. An extra snapshot is queued only if requested. */
   take(machine: KeyValueMachine, configuration: Configuration, options: Urgency & Pick<FixedState, 'onTaken'>): void {
     const isExtra = !machine.isSnapshotDue;
     if (options.isRequested) {
@@ -190,21 +190,21 @@ export class SnapshotManager {
   /** Call this often. After a failure it tries again without waiting for the next agreed slot, which may be far away. */
   retry(state: () => InstalledState, nowMs: number): void {
     if (nowMs < this.#retryAtMs || this.#taking !== null || !state().machine.isSettled) return;
-    // Writing the newest file again would look like its loss.
+    // Rewriting the newest snapshot's file would be mistaken for the loss of that file.
     if (this.#retryAtMs === 0 && state().machine.appliedUpTo === this.newestSlot) return;
     this.#takeInBackground(fix(state()), (neededBytes) => ({ neededBytes }));
   }
 
-  /** Has `retry` write a snapshot, as soon as there is a slot after the newest one. */
+  /** Makes `retry` write a snapshot as soon as a slot after the newest snapshot is applied. */
   renew(): void {
     this.#retryAtMs = 0;
-    // The newest one may be damaged, and then an older one needs the log.
+    // The newest snapshot may be damaged, and then an older snapshot needs the log.
     this.#trimSlot = 0;
   }
 
   /**
-   * Waits for a snapshot that is being written and for an unfinished entry, then writes the state. `onBegin` is called in
-   * the turn in which the state is fixed. Throws SnapshotFailedError, and what `onBegin` throws.
+   * Waits for a snapshot that is being written and for an unfinished entry, then writes the state. `onBegin` is called
+   * in the event loop iteration in which the state is fixed. Throws SnapshotFailedError, and what `onBegin` throws.
    */
   async takeNow(current: () => InstalledState, onBegin: (slot: Slot) => void): Promise<void> {
     while (this.#taking !== null || !current().machine.isSettled) {
@@ -215,7 +215,7 @@ export class SnapshotManager {
     }
     const state = current();
     onBegin(state.machine.appliedUpTo);
-    // An empty machine needs none.
+    // An empty machine needs no snapshot.
     if (state.machine.appliedUpTo === 0) return;
     this.hurry();
     const written = this.#write(fix(state), (neededBytes) => ({ neededBytes }));
@@ -226,7 +226,7 @@ export class SnapshotManager {
   #takeInBackground(state: FixedState, terms: Terms): void {
     if (this.#stop.signal.aborted) return state.view.close();
     if (state.isUnscheduled) {
-      // Only two snapshots are kept, so a second uncompared one would displace the one that peers may get.
+      // Only two snapshots are kept, so a second uncompared snapshot would displace the snapshot shared with peers.
       if (this.#isUncompared(this.newestSlot)) return state.view.close();
       this.#unscheduled = { slot: state.view.slot, before: this.#newest };
     }
@@ -261,7 +261,7 @@ export class SnapshotManager {
     const hurry = this.#hurry.signal;
     const mayWait = () => !hurry.aborted && this.#waiting === null && !isMemoryTight?.();
     const chunks = throttledByLoad(view.chunks(), { machine, totalBytes: estimatedBytes, mayWait });
-    // An extra one leaves room for one that is needed.
+    // An extra snapshot must leave disk space for a required snapshot.
     const room = isExtra && { neededBytes: 2 * estimatedBytes };
     await this.#parts.grantors.save(machine);
     const snapshot = await store
@@ -297,7 +297,7 @@ export class SnapshotManager {
     return members.filter(({ memberSlot }) => memberSlot < this.#parts.hello.memberSlot).length;
   }
 
-  /** Answers a peer's connection for a snapshot. `prepare` may provide a newer one first. Never rejects. */
+  /** Answers a peer's connection for a snapshot. `prepare` may provide a newer snapshot first. Never rejects. */
   async serve(
     from: string,
     socket: Socket,
@@ -374,7 +374,7 @@ export class SnapshotManager {
       if (state !== null) return state;
     }
     const newest = { minSlot, maxSlot: null };
-    // The second attempt is the last before the core is told that this failed.
+    // The second attempt is the last before the core is notified of the failure.
     return (
       (await this.#ask(first, newest, onTrouble)) ??
       (await this.#ask(first, { ...newest, isLastResort: true }, onTrouble))
@@ -453,7 +453,7 @@ export class SnapshotManager {
   }
 
   #found(snapshot: SnapshotInfo, storedBytes: number, isExtra = false): void {
-    // The log may be trimmed up to this one, so peers must be able to get it.
+    // The log may be trimmed up to this snapshot, so peers must be able to get it.
     if (!isExtra && snapshot.slot === this.#unscheduled?.slot) this.#unscheduled = null;
     if (!isExtra) this.#trimSlot = Math.max(this.#trimSlot, snapshot.slot);
     if (snapshot.slot <= this.newestSlot) return;

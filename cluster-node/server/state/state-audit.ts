@@ -19,7 +19,7 @@ export type AuditFinding =
   | { readonly kind: 'peerIsOdd'; readonly member: MemberSlot; readonly of: StateDigest; readonly majority: string }
   /** Members differ, and no digest has a majority. */
   | { readonly kind: 'split'; readonly of: Omit<StateDigest, 'digest'> }
-  /** At a later slot the member that was odd agrees with the majority. */
+  /** At a later slot the member that had diverged agrees with the majority. */
   | { readonly kind: 'agreesAgain'; readonly member: MemberSlot; readonly of: Omit<StateDigest, 'digest'> }
   /** At a later slot there is a majority again. */
   | { readonly kind: 'splitIsOver'; readonly of: Omit<StateDigest, 'digest'> };
@@ -30,7 +30,7 @@ const SLOTS_KEPT = 64;
 interface Comparison {
   readonly slot: Slot;
   readonly byMember: Map<MemberSlot, string>;
-  /** Members that were reported as odd here; `self` too. A split is reported as member 0. */
+  /** Members that were reported as diverged here; `self` too. A split is reported as member 0. */
   readonly reported: Set<MemberSlot>;
 }
 
@@ -38,7 +38,7 @@ export class StateAudit {
   /** Highest slot at which this node's content agreed with more than half of the voters. */
   agreedContentUpTo: Slot = 0;
   readonly #self: MemberSlot;
-  /** For each odd member, the slot at which it was last found odd. */
+  /** For each diverged member, the last slot at which it was found to differ. */
   readonly #odd = new Map<MemberSlot, Slot>();
   #splitAt: Slot = 0;
   #ownUpTo: Slot = 0;

@@ -41,7 +41,7 @@ export class StateManager {
     return this.#machine;
   }
 
-  /** Takes a step of the next slot. While that is unfinished, call this again with the same entry. */
+  /** Executes one step of the next slot. Call this again with the same entry until the entry is finished. */
   apply(slot: Slot, value: Uint8Array): ApplyProgress {
     const { membership, onConfiguration, alarms, check } = this.#parts;
     const { appliedUpTo } = this.#machine;
@@ -69,11 +69,11 @@ export class StateManager {
   #isSnapshotWanted(): boolean {
     const machine = this.#machine;
     if (!machine.isSnapshotDue && !machine.isExtraSnapshotDue) return machine.appliedUpTo === this.#requestedSlot;
-    // Beside earlier releases, a snapshot in between would trim the log beyond every snapshot that they could supply.
+    // If members run earlier releases, an intermediate snapshot would trim the log past all that they can supply.
     return machine.isSnapshotScheduled || !this.#parts.hasOlderMember();
   }
 
-  /** Only while no entry is unfinished. */
+  /** Must not be called while an entry is partly executed. */
   takeSnapshot(): void {
     const { check, snapshots, membership, isMemoryTight } = this.#parts;
     check.onSnapshotDue();

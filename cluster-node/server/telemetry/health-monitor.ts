@@ -33,7 +33,7 @@ export class HealthMonitor {
   #reported: NodeHealth | null = null;
   #reportedAtMs = 0;
 
-  /** `tickMs` is the shortest interval between ticks. A longer one weighs as several. */
+  /** `tickMs` is the shortest interval between ticks. A longer interval counts as several ticks. */
   constructor(tickMs: number, report: (health: NodeHealth) => void) {
     this.#tickMs = tickMs;
     this.#report = report;

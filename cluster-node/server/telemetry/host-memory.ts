@@ -9,7 +9,7 @@ import { ZFS_ARC_STATS_PATH, readOrEmpty } from '../../monitoring/metrics/read-p
 export interface HostMemory {
   /** The machine's memory, or the lowest limit of a control group. */
   readonly machineBytes: number;
-  /** The part of it that other processes use. 0 when that is unknown. */
+  /** The part of `machineBytes` that other processes use. 0 when that is unknown. */
   readonly takenBytes: number;
   /** How full the fullest control group is, without its page cache. 0: no group has a limit. */
   readonly cgroupRatio?: number;

@@ -23,7 +23,7 @@ export class RecentSyncs {
     else this.#pauseMs = 0;
   }
 
-  /** A much shorter pause does not replace a recent one, because a starved node also has ticks that are on time. */
+  /** A much shorter pause does not replace a recent pause, because a starved node also has ticks that are on time. */
   recordPause(pauseMs: number, nowMs: number): void {
     const isOld = nowMs - this.#pausedAtMs > MAX_PAUSE_AGE_MS;
     if (this.#count === 0 || (pauseMs < this.#pauseMs / 2 && !isOld)) return;

@@ -329,7 +329,7 @@ export class Http2Connection implements StreamHost {
     this.#pump();
   }
 
-  /** Serves the waiting streams in turn; those with more to send go to the end of the queue. */
+  /** Serves the waiting streams round-robin; those with more to send go to the end of the queue. */
   #pump(): void {
     this.#mayPump = false;
     if (this.#waiting.size === 0 || this.#isOver) return;
@@ -387,7 +387,7 @@ class StreamResetLimit {
   #left = BURST;
   #sinceMs = performance.now();
 
-  /** Throws ConnectionError when it is used up. */
+  /** Throws ConnectionError when the allowance is used up. */
   take(): void {
     const nowMs = performance.now();
     this.#left = Math.min(BURST, this.#left + ((nowMs - this.#sinceMs) / 1000) * PER_SECOND) - 1;

@@ -115,7 +115,7 @@ export class FrameInput {
   }
 }
 
-/** With the head; Infinity if that is incomplete. */
+/** The frame's size including its header; Infinity if the header is incomplete. */
 function sizeAt(bytes: Buffer, at: number): number {
   if (bytes.length - at < FRAME_HEAD_BYTES) return Infinity;
   const length = bytes.readUIntBE(at, 3);

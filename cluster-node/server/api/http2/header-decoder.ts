@@ -89,7 +89,7 @@ export class HeaderDecoder {
     return field;
   }
 
-  /** 5.1; the mask is that of the prefix. */
+  /** Decodes an integer (RFC 7541, 5.1). `mask` selects the bits of the prefix. */
   #integer(mask: number): number {
     let value = this.#byte() & mask;
     if (value < mask) return value;

@@ -2,11 +2,11 @@
 import { MAX_FRAME_BYTES } from './wire.ts';
 
 export const WRITE_BUFFER_BYTES = 64 * 1024;
-/** Each write costs a turn of the event loop and wakes the client, so long responses are written in larger parts. */
+/** Each write costs an event loop iteration and wakes the client, so long responses use larger writes. */
 export const BULK_WRITE_BYTES = 256 * 1024;
-/** A client that stops reading keeps its buffers. When this many are in use, connections get ordinary ones. */
+/** A client that stops reading keeps its buffers. When this many are in use, connections get small buffers. */
 export const MAX_BULK_BUFFERS = 16;
-/** Holds the frame that passes the size of a write, and some trailers. */
+/** Extra room for the frame that crosses the write size, and for some trailers. */
 const MARGIN_BYTES = MAX_FRAME_BYTES + 1024;
 const BUFFER_BYTES = WRITE_BUFFER_BYTES + MARGIN_BYTES;
 const MAX_SPARE_BUFFERS = 32;
@@ -30,7 +30,7 @@ export class OutputMemory {
     return buffer;
   }
 
-  /** Call this once for every buffer. One that a failed write may still refer to is not reusable. */
+  /** Call this once for every buffer. A buffer that a failed write may still refer to is not reusable. */
   release(buffer: Buffer, isReusable: boolean): void {
     if (buffer.length === BUFFER_BYTES) {
       if (isReusable && this.#spare.length < MAX_SPARE_BUFFERS) this.#spare.push(buffer);

@@ -1,7 +1,7 @@
 /**
- * The output buffer of one connection. Frames are appended and sent together, with one write at the end of the turn
- * that produced them, because a write is the most expensive part of a small answer. While a write is under way, the
- * next one fills.
+ * The output buffer of one connection. Frames are appended and sent together, with one write at the end of the event
+ * loop iteration that produced them, because a write is the most expensive part of a small answer. While a write is
+ * under way, the next buffer fills.
  */
 import type { Writable } from 'node:stream';
 import { BULK_WRITE_BYTES, OutputMemory, WRITE_BUFFER_BYTES } from './output-memory.ts';
@@ -64,11 +64,11 @@ export class FrameOutput {
     this.totalBytes += payload.length;
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
-    // Flush after all ready promises have run: one turn produces many answers.
+    // Flush after all ready promises have run: one event loop iteration produces many answers.
     process.nextTick(this.#flushSoon);
   }
 
-  /** Also behind a write that is under way. */
+  /** Writes the buffer now, even if another write is in progress. */
   flush(): void {
     if (this.#used === 0 || !this.#socket.writable) return;
     const used = this.#used;

@@ -1,4 +1,4 @@
-/** Detects a client's protocol from its first bytes (RFC 9113, 3.4). No other code looks at them. */
+/** Detects a client's protocol from its first bytes (RFC 9113, 3.4). No other code reads them. */
 import type { Socket } from 'node:net';
 import { HTTP2_PREFACE } from './wire.ts';
 

@@ -28,7 +28,7 @@ export interface StreamListener {
 /** What a stream needs of its connection. */
 export interface StreamHost {
   readonly output: FrameOutput;
-  /** Grows by one each time stalled streams are looked for. */
+  /** Incremented at each check for stalled streams. */
   readonly round: number;
   /** The connection's send window in bytes. */
   sendWindow: number;
@@ -189,7 +189,7 @@ export class Http2Stream {
     this.reset(this.#listener.mayWait === undefined ? errorCode.cancel : errorCode.internalError);
   }
 
-  /** For the connection. */
+  /** Called by the connection when the stream has closed. */
   closed(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;

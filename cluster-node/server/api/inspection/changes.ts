@@ -1,4 +1,4 @@
-/** The history by revision, newest first. One answer covers a bounded part of it, and says where to go on. */
+/** The history by revision, newest first. One answer covers a bounded part of it, and says where to continue. */
 import {
   type InspectionAnswer,
   type InspectionRequest,
@@ -88,7 +88,7 @@ export function* changeActivityOf(
 /** The first revision whose change is known. An empty store is at revision 1. */
 const oldestOf = ({ machine }: MachinePort): number => Math.max(machine.keys.compactedUpTo, 1) + 1;
 
-/** Gives `take` each revision that matches, until it returns false: that one is left to the next answer. */
+/** Calls `take` for each matching revision until it returns false. That revision is left to the next response. */
 function* walk(port: MachinePort, request: Request & { withKeys: boolean }, take: (summary: Summary) => boolean) {
   const { revision } = port.machine;
   const stamps = new StampFilter(port, request);
@@ -121,7 +121,7 @@ function* walk(port: MachinePort, request: Request & { withKeys: boolean }, take
   return answer(null);
 }
 
-/** Most changes are decided without making a string of their key. */
+/** Most changes are filtered without making a string of their key. */
 function changeSelector(request: Request): Part['isSelected'] {
   const { prefix, match = [] } = request;
   const isSelected = keySelector(request);
@@ -160,7 +160,7 @@ function summarize({ machine }: MachinePort, part: Part, summaries: Summary[]): 
   return left < 0;
 }
 
-/** False only if it is certain after one step. */
+/** False only if a single step proves that there is no deletion. */
 function mayHaveDeletion({ machine }: MachinePort, from: number, upTo: number): boolean {
   const { versions, byRevision } = machine.history;
   let [left, mayHave] = [KEYS_PER_WORK_STEP, false];
@@ -170,9 +170,9 @@ function mayHaveDeletion({ machine }: MachinePort, from: number, upTo: number): 
 
 /** Applies the filter's period and author to revisions, which must come in descending order. */
 class StampFilter {
-  /** A revision before the period was met. Times never go backwards, so no earlier one can match. */
+  /** A revision before the period was reached. Times never go backwards, so no earlier revision can match. */
   isPast = false;
-  /** A revision without a stamp was left out, and may be one of those that are meant. */
+  /** A revision without a stamp was skipped, although it might match the filter. */
   hasUnrecorded = false;
   readonly #port: MachinePort;
   readonly #filter: ChangeFilter;

@@ -1,11 +1,11 @@
-/** Lists a folder. The keys of the folders in it are counted by blocks, so the work is about that of the listed lines. */
+/** Lists a folder. Keys in subfolders are counted by blocks, so the cost is proportional to the listed rows. */
 import type { InspectionAnswer, InspectionRequest } from '../../../shared/contract/clients/inspection.ts';
 import type { KeyText } from '../../../kv/ordered-map.ts';
 import type { WorkSteps } from '../../../kv/steps.ts';
 import { NO_VERSION } from '../../../kv/versions.ts';
 import { KEYS_PER_STEP, storeAtRevision, type MachinePort, ROW_OVERHEAD_BYTES } from './keys.ts';
 
-/** Keys have one character a byte. So with this appended, a prefix is above all of its keys, and below all later ones. */
+/** Key characters are bytes, so a prefix plus this character sorts after all its keys and before all later keys. */
 const ABOVE_BYTES = '\u0100';
 const MAX_ANSWER_BYTES = 8 << 20;
 

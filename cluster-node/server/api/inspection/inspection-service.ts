@@ -1,4 +1,4 @@
-/** Answers the questions of contract/clients/inspection.ts. Long ones run in steps, so that clients hardly wait. */
+/** Answers the queries of contract/clients/inspection.ts. Long queries run in steps, so that clients hardly wait. */
 import { randomUUID } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type * as z from 'zod';
@@ -85,7 +85,7 @@ export async function runTimeSliced<Result>(
   timeoutMs: number,
 ): Promise<Result> {
   for (;;) {
-    // Leases have no history that would hide an unfinished entry.
+    // Leases are not versioned, so a partly executed entry would be visible.
     await waitUntilApplied(port, timeoutMs);
     const step = steps.next();
     if (step.done) return step.value;

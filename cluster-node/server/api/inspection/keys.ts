@@ -1,4 +1,4 @@
-/** Search, sizes and versions of keys. One answer covers a bounded part of the store, and says where to go on. */
+/** Search, sizes and versions of keys. One answer covers a bounded part of the store, and says where to continue. */
 import {
   type InspectionAnswer,
   type InspectionRequest,
@@ -18,15 +18,15 @@ export type MachinePort = Pick<NodePort, 'machine'>;
 type Scanning = Pick<InspectionRequest<'Find'>, 'prefix' | 'from' | 'revision'>;
 type Scanned = Pick<InspectionAnswer<'Find'>, 'revision' | 'next' | 'looked'>;
 
-/** About a millisecond. Looking at `BYTES_AS_A_KEY` bytes counts like one more key. */
+/** About a millisecond. Examining `BYTES_AS_A_KEY` bytes counts as one more key. */
 export const KEYS_PER_STEP = 1000;
 const BYTES_AS_A_KEY = 512;
 const STEPS_PER_ANSWER = 100;
-/** An answer is larger only if its one key is. */
+/** A response exceeds this size only if it has a single key that does. */
 const ANSWER_BYTES = 512 * 1024;
 export const ROW_OVERHEAD_BYTES = 64;
 
-/** Returns the bytes that it looked at, or `full`: the key is left to the next answer. */
+/** Returns the bytes examined, or `full`: the key is left to the next answer. */
 type Visit = (key: KeyText, ref: VersionRef, versions: VersionStore) => number | 'full';
 
 /** The store, for one step. Throws if it cannot be read at this revision. */

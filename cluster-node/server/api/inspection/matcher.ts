@@ -1,4 +1,4 @@
-/** Tests whether a text of one character a byte contains `text`. ASCII letters match in either case. */
+/** Tests whether a string with one character per byte contains `text`. ASCII letters match in either case. */
 export function substringMatcher(text: string): (within: string) => boolean {
   const parts = Array.from(text, (one) =>
     /[a-z]/i.test(one)

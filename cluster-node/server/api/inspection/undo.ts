@@ -28,7 +28,7 @@ type Answer = InspectionAnswer<'Undo'>;
 
 /** The fields around a key and its value in a guarded transaction. */
 const WRITE_BYTES = 48;
-/** Those of the transaction and its groups. */
+/** The overhead of the transaction itself and of its groups. */
 const TRANSACTION_BYTES = 16;
 /** Stepping to an older version takes as long as comparing this many bytes. */
 const BYTES_AS_A_VERSION = 64;
@@ -36,11 +36,11 @@ const BYTES_AS_A_VERSION = 64;
 /** The versions of a key that matter. Each but `undone` may be `NO_VERSION`. */
 interface Chain {
   readonly newest: VersionRef;
-  /** The first one after `undone`. */
+  /** The first version after `undone`. */
   readonly following: VersionRef;
-  /** The newest one of the revisions that are undone. */
+  /** The newest version within the revisions that are undone. */
   readonly undone: VersionRef;
-  /** The one that those revisions replaced. */
+  /** The version that the undone revisions replaced. */
   readonly wanted: VersionRef;
 }
 
@@ -73,7 +73,7 @@ export function* planUndo(port: MachinePort, request: Request): WorkSteps<Answer
     sum.bytes += bytes;
     return steps * BYTES_AS_A_VERSION + (exists(versions, chain.wanted) ? versions.valueBytes(chain.wanted) : 0);
   });
-  // A compaction between two steps may have dropped what was wanted.
+  // A compaction between two steps may have dropped the version to restore.
   storeAtRevision(port, before);
   const next = writes[0]?.key ?? scanned.next;
   if (!request.knowsLiveLease) Reflect.deleteProperty(tallies, 'liveLease');
@@ -107,7 +107,7 @@ function judge(
   { seen, requestBytes, writing, knowsLiveLease }: Request,
 ): { fate: UndoOutcome; to?: VersionRef; doneAt?: number } {
   const { versions } = keys;
-  // Compares cannot see that a missing key was created and deleted a moment before them. That deletion stands.
+  // Comparisons cannot detect that a missing key was created and deleted just before. That deletion is kept.
   if (versions.revision(newest) === writing?.wroteAt && newest !== following && exists(versions, newest))
     return { fate: 'writtenSince', to: NO_VERSION };
   const isSame = isEqual(versions, newest, wanted);
@@ -160,7 +160,7 @@ function writeOf(versions: VersionStore, key: KeyText, { newest, to }: Record<'n
   };
 }
 
-/** A client may have made the same write by itself. Where no author is recorded, that cannot be told. */
+/** A client may have made the same write by itself. Where no author is recorded, that cannot be detected. */
 function byConsoles({ machine }: MachinePort, undoneAt: ReadonlyMap<number, number>): Answer['undoneAt'] {
   return [...undoneAt].flatMap(([revision, keys]) => {
     const stamp = machine.stamps.of(revision);

@@ -9,10 +9,10 @@ import { answerHttp1, answerHttp2, headersOf, type OpenResponses, type HttpHandl
 import { answerGateway, refuseBody, type GatewayParts } from './gateway.ts';
 import { type ObservedNode, STATUS_PATHS, StatusPages } from './status-pages.ts';
 
-/** Longer than the usual interval of scraping, so that a connection serves many. */
+/** Longer than the usual interval of scraping, so that a connection serves many scrapes. */
 const IDLE_MS = 90_000;
 const MAX_HEADER_BYTES = 8192;
-/** Also paths that name no call: they are answered as over HTTP/1.1, not as faulty gRPC. */
+/** Also matches paths that name no call, so they are answered as over HTTP/1.1, not as invalid gRPC. */
 const API_PATH = /^\/v\d(beta)?\//;
 
 export interface HttpEndpointOptions {
@@ -95,7 +95,7 @@ export class HttpEndpoint {
   }
 }
 
-/** Bytes become a third longer as base64, and are surrounded by names. */
+/** Base64 makes bytes a third longer, and JSON adds field names. */
 function maxBodyBytes({ service }: GatewayParts): number {
   return 1.5 * service.limits.maxMessageBytes;
 }

@@ -11,9 +11,9 @@ import { errorCode } from '../http2/wire.ts';
 
 export interface HttpRequest {
   readonly method: string;
-  /** Without what follows a "?". */
+  /** The URL's path, without the query string. */
   readonly path: string;
-  /** What follows the "?". */
+  /** The query string, without the "?". */
   readonly query: string;
   readonly headers: RequestHeaders;
   readonly body: Buffer;
@@ -23,7 +23,7 @@ export interface HttpResponse {
   /** The account for memory held until the answer ends. */
   readonly room: ByteAccount;
   readonly isOpen: boolean;
-  /** Set it for an answer that may wait for its client without a time limit, as that of a watch. */
+  /** Set this for a response that may wait for its client without a time limit, such as a watch. */
   isLasting: boolean;
   /** Begins an answer of unknown length. */
   begin(status: number, type: string): void;

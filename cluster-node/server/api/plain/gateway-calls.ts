@@ -7,7 +7,7 @@ import { requestFieldsOf, isObject, toProtoFieldNames } from './gateway-json.ts'
 
 export interface GatewayCall {
   readonly rpc: string;
-  /** It has one answer, though it may take long. */
+  /** The call has one response, though it may take long. */
   readonly hasOneAnswer: boolean;
   /** The body may hold several requests. */
   readonly takesMany: boolean;

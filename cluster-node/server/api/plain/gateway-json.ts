@@ -1,8 +1,8 @@
 /** Reads the JSON of the gateway's requests. */
 
-/** The requests of one body are handled in one turn of the event loop. */
+/** The requests of one body are handled in one iteration of the event loop. */
 export const MAX_JSON_OBJECTS = 1024;
-/** Lists and objects within each other. Each of etcd's 128 nested transactions takes three. */
+/** The maximum depth of arrays and objects. Each of etcd's 128 levels of transactions takes three. */
 const MAX_JSON_NESTING = 400;
 
 /** Keeps all digits of 64-bit numbers, such as a lease's id. Its error does not quote the text, which may hold a password. */
@@ -65,7 +65,7 @@ const isText = (value: unknown) => typeof value === 'string';
 export const isObject = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** The codecs convert whatever they are given: "" to the lease 0, and one comparison outside a list to none at all. */
+/** The codecs coerce invalid input: "" becomes lease 0, and a comparison outside a list is dropped. */
 const kinds = {
   'base64 in a string': (value) => isText(value) && BASE64.test(value) && value.replace(/[\r\n]/g, '').length % 4 === 0,
   'true or false': (value) => typeof value === 'boolean',

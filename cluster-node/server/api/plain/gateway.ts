@@ -216,7 +216,7 @@ function converse(asked: Answering<BidiMethod>): void {
   openConversations.add(speaker, headers);
   // An unread snapshot must time out: it keeps old versions in memory and blocks other backups.
   answer.isLasting = !call.hasOneAnswer && !parts.service.streams.has(call.rpc);
-  // A renewal that fails must have an error's status: clients take an answer without a time for a lost lease.
+  // A failed renewal needs an error status: clients take a response without a TTL to mean that the lease is lost.
   if (answer.isLasting && !counted.isLimited && !call.rpc.endsWith('/LeaseKeepAlive')) begin();
   try {
     for (const message of messages) if (speaker.isOpen) conversation.onMessage(message);
@@ -253,7 +253,7 @@ function fail({ answer, counted }: Answerable, error: unknown): void {
   answer.whole(httpStatusOf(body.code), JSON_TYPE, Buffer.from(JSON.stringify(body)));
 }
 
-/** `error` and `message` are the same: old clients read the one, new ones the other. */
+/** `error` and `message` are the same: old clients read `error`, and new clients read `message`. */
 function bodyOf(error: unknown): { readonly error: string; readonly message: string; readonly code: number } {
   const { code, message } = grpcStatusOf(error);
   return { error: message, message, code };

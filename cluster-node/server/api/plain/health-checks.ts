@@ -48,7 +48,7 @@ export class HealthChecks {
     return failure === null ? '' : `RANGE ERROR:${failure}`;
   }
 
-  /** null: it passes. */
+  /** null: the check passes. */
   #failureOf(check: Check): string | null | Promise<string | null> {
     const { members, self } = this.#node;
     switch (check) {
