@@ -17,9 +17,7 @@ import { PARTIAL_FILE_PATTERN, type BackupFile, takeBackup } from './take-backup
 const TAKEN = { kind: 'backup', schema: takenBackupSchema, limit: 100 };
 const MAX_NAMED = 5;
 
-/**
- * Saves an earlier generation from the hosts' disks. `generation` null: the newest. `node`: only what that node has.
- */
+/** Saves an earlier generation from the hosts' disks. `generation` null: the newest. `node`: only that node's data. */
 export type BackupFromDisks = (
   request: BackupFile & { cluster: StoredCluster; generation: number | null; node: string | null },
   at: { signal: AbortSignal; report: StepReport },

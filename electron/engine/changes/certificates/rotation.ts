@@ -49,8 +49,8 @@ export interface RotationFacts extends NodeFacts {
 }
 
 /**
- * Its refusals end the operation, before any change: `noAuthorityKeyError`, `rotationUnderWay`, `notConfirmed`, `refused`,
- * `caCannotSign`, `wrongClock`, `noMajority`.
+ * These refusals end the operation, before any change: `noAuthorityKeyError`, `rotationUnderWay`, `notConfirmed`,
+ * `refused`, `caCannotSign`, `wrongClock`, `noMajority`.
  */
 export const rotationChange: Change<Order, RotationFacts, ProvisioningParts> = {
   name: 'rotation',
@@ -310,7 +310,7 @@ function refuseOtherRoot(cluster: string, { order, round, hasKey, hasExpired }: 
   });
 }
 
-/** The intermediate signs immediately if it has the same root or replaces an expired CA; otherwise with the new CA. */
+/** The intermediate signs at once if its predecessor has the same root or has expired; otherwise with the new CA. */
 async function installIssuer({ parts, cluster }: ClusterStepContext, issuer: IntermediateIssuer | null): Promise<void> {
   const { store, keysOf, clock } = parts;
   const stored = store.cluster(cluster.clusterId);

@@ -50,7 +50,7 @@ export async function hostsOfFile(
   return found;
 }
 
-/** A console that has adopted a cluster may log in at another address than the one that the host's nodes have. */
+/** After an adoption, the console's SSH address for a host may differ from the address of the host's nodes. */
 export function withNodeAddress({ store }: FilePlanContext, host: StoredHost): StoredHost {
   const { peerAddress = host.address } = host;
   const other = store

@@ -64,10 +64,7 @@ export const changeAuditLog: Script<AuditLogLocation & { readonly change: AuditL
   read: parseAnswer,
 };
 
-/**
- * The script holds the flock of the scripts that execute a plan, so it never writes into a folder that is being
- * removed.
- */
+/** Holds the flock of the scripts that execute a plan, so it never writes into a folder that is being removed. */
 function script({ place, nodeId, known }: AuditLogLocation, change: AuditLogChange | null): string {
   return `set -eu
 umask 077

@@ -72,7 +72,7 @@ export const backupSettings: Change<BackupChange & { clusterId: string }, Facts,
   },
 };
 
-/** It only warns, because the directory may be created or mounted afterwards. */
+/** This check only warns, because the directory may be created or mounted afterwards. */
 async function checkDirectory(
   parts: Pick<LiveContext, 'store' | 'hosts' | 'port'>,
   clusterId: string,

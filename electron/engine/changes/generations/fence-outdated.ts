@@ -1,6 +1,4 @@
-/**
- * Permanently stops a node of an earlier generation and keeps its data, but only once a newer generation has served.
- */
+/** Permanently stops a node of an earlier generation and keeps its data, once a newer generation has served. */
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../state/store/records.ts';
 import { type RemoteReadOptions, connectToNodeHost } from '../data-folders/read-folder.ts';

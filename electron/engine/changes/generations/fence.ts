@@ -194,9 +194,7 @@ done
 aside=\${aside%.part}`;
 }
 
-/**
- * The superblock identifies the files' owner, so it is deleted last. An interrupted first start leaves no superblock.
- */
+/** The superblock identifies the files' owner, so it is deleted last. An interrupted first start leaves none. */
 const deleteGeneration = `is_old() { [ -e "$data/superblock" ] || [ -e "$data/${FORMER_SUPERBLOCK}" ] || [ -e "$data/${SUPERSEDED_FILE}" ]; }
 if grep -sqaF -- "\\"$id\\"" "$data/superblock" || { [ -d "$aside" ] && ! is_old; }; then
   for entry in "$data"/*; do

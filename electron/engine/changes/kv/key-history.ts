@@ -20,9 +20,7 @@ const AROUND = 3;
 const CHARACTERS_AROUND = 40;
 const MAX_LINES = 1000;
 const MAX_LINE_LENGTH = 1000;
-/**
- * Diffing is quadratic in the edits. Above this limit, all lines from the first to the last change count as replaced.
- */
+/** Diffing is quadratic in the edits. Above this, all lines from the first to the last change count as replaced. */
 const MAX_EDITS = 500;
 
 export async function versionsOfKey(nodesFor: NodeSelector, asked: KeyVersionsRequest): Promise<KeyVersions> {

@@ -51,7 +51,7 @@ export async function listKeys(client: EtcdClient, listing: ListKeysOptions): Pr
     return { revision: BigInt(page.revision), entries, keys: page.keys, next };
   } catch (error) {
     const refusal = error instanceof EtcdCallError && error.refusal;
-    // A range request reads a single revision throughout.
+    // A range request keeps its revision readable while it runs, even during a compaction.
     if (refusal === 'unknownMethod' || (refusal === 'compacted' && revision === 0n))
       return listByRanges(client, listing);
     throw error;

@@ -132,7 +132,7 @@ function namesOf(nodes: readonly FoundNode[]): string {
   return formatList(nodes.map(({ member }) => member.name));
 }
 
-/** Its host answers, and its node may still run in this cluster. */
+/** True if the node's host answers and the node may still run in this cluster. */
 function mayRun({ member: { former }, trouble }: FoundNode): boolean {
   return trouble?.kind !== 'away' && !former?.hasStoodDown && !former?.isRival;
 }

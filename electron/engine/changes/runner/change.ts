@@ -132,9 +132,7 @@ export interface ChangeStep<Given> {
   readonly done?: string | (() => string);
   /** Evaluated right before the step. Default: the step always applies. */
   readonly applies?: (work: Given) => boolean;
-  /**
-   * Checks a consent that covers more than node stops, such as data loss. Throws FailureError `consentOutdatedError`.
-   */
+  /** For a consent that covers more than node stops, such as data loss. Throws FailureError `consentOutdatedError`. */
   readonly checkConsent?: (work: Given) => unknown;
   /** An error ends the change. */
   readonly run: (work: Given) => unknown;
@@ -177,7 +175,7 @@ export interface StepContext<Context extends RunnerContext, Cluster = StoredClus
   /** Pass this to `beginChange` to make the new change a part of this change. All parts must be on one cluster. */
   readonly asPart: Pick<AcceptedRisks, 'askedBy' | 'outer' | 'why'>;
   readonly acceptDowngrade?: AcceptedRisks['acceptDowngrade'];
-  /** Its signal also aborts when the lock is lost. */
+  /** The run's signal also aborts when the lock is lost. */
   readonly run: OperationRun;
   readonly log: CommandLog;
   /** Adds to the stored `done`, for a part of a step. */

@@ -1,6 +1,4 @@
-/**
- * Decides whether another operation is changing a cluster. Commands share the engine, so check right before a change.
- */
+/** Detects if another operation is changing a cluster. Commands share the engine, so check right before a change. */
 import type { Operation } from '../../../contract/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, asNextStep } from '../../state/failures/pure/advice.ts';

@@ -66,7 +66,7 @@ export class ProgressMonitor {
     this.hasProgressed(first);
   }
 
-  /** Since the last call. */
+  /** True if a node has made progress since the last call. */
   hasProgressed({ members: all, nowUnixMs }: ClusterStatus): boolean {
     const members = all.filter(({ nodeId }) => nodeId === (this.#watched.nodeId ?? nodeId));
     if (members.filter((member) => this.#hasComputed(member)).length > 0) this.#computedAtUnixMs = nowUnixMs;
@@ -148,7 +148,7 @@ const keyOf = ({ nodeId }: MemberStatus, { kind, slot }: NodeWorkProgress) => `$
 const hasBytes = (work: NodeWorkProgress | null | undefined) =>
   !!work && work.kind !== 'compute' && work.kind !== 'replay';
 
-/** Its host reports, but is so short of CPU that neither node nor service manager answers in time. */
+/** The node's host reports, but is so short of CPU that neither node nor service manager answers in time. */
 export function isTooBusyToReport({ observation }: MemberStatus): boolean {
   return observation?.isHostBusy === true && observation.sample === null && observation.service.state === 'unknown';
 }

@@ -1,7 +1,4 @@
-/**
- * The nodes that an operator has stopped, on any console, and nobody has started since. Updates after a host change
- * leave them stopped.
- */
+/** Nodes that any console has stopped and nobody has started since. Updates after a host change leave them stopped. */
 import type { RunnerContext } from './change.ts';
 
 export function stoppedOnPurpose(

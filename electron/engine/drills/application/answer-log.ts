@@ -1,7 +1,4 @@
-/**
- * Turns the answers to one probe into outages. An outage lasts from the start of a failed or late attempt to the next
- * good answer.
- */
+/** Turns one probe's results into outages, each from the start of a failed or late attempt to the next success. */
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ProbeMetrics } from '../../../contract/drills.ts';
 import { type AppProbe, DEFAULT_TIMEOUT_MS } from '../file/app-probes.ts';

@@ -52,9 +52,7 @@ export class ApplicationProber {
     return this.#hasBegun ? Math.max(0, ...each) : 0;
   }
 
-  /**
-   * Starts counting outages if all probes succeed now, and returns whether it did. Throws Ended if one keeps failing.
-   */
+  /** Starts counting outages if all probes succeed now, and returns true. Throws Ended if one keeps failing. */
   tryToBegin(): boolean {
     for (const { probe, log } of this.#asked)
       if (log.falseStarts >= FIRST_ATTEMPTS && log.last?.state !== 'good')

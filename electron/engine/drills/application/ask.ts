@@ -107,10 +107,7 @@ async function askCommand(question: AppProbeRequestOf<'run'>, attempt: Attempt):
   return bad(`${exitCode === null ? 'terminated by a signal' : `exit code ${exitCode}`}${said ? `: ${said}` : ''}`);
 }
 
-/**
- * The host enforces the timeout, whatever happens to the console. The exit code is printed, to distinguish it from
- * SSH's exit code.
- */
+/** The host enforces the timeout even if the console dies. The exit code is printed to distinguish it from SSH's. */
 async function runOn(host: string, command: string, { connectTo, timeoutMs, signal }: Attempt): Promise<ScriptResult> {
   const script = sh`timeout -k 1 ${timeoutMs / 1000} /bin/sh -c ${command}; printf ' %s' $?`;
   const { stdout, stderr } = await (await connectTo(host, signal)).exec(script, {

@@ -73,7 +73,7 @@ export interface DrillStep {
   readonly verb: string;
   /** "2. isolate leader for 10 s". */
   readonly name: string;
-  /** Its line in the file. */
+  /** The step's line in the file. */
   readonly line: number;
   readonly plan: StepPlanner;
   readonly command?: CustomCommand;

@@ -1,6 +1,4 @@
-/**
- * Monitors each running node's durability from a drill's first command on, since any command may cut a host's power.
- */
+/** Monitors each running node's durability from a drill's first command on, as any command may cut a host's power. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { DiskAfterBoot } from '../../../contract/drills.ts';
 import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
@@ -41,7 +39,7 @@ export class DiskMonitor {
         const witness = new DurabilityWitness(node, hosts.get(node.hostId)?.name ?? node.hostId, this.#parts);
         this.#witnesses.set(node.nodeId, witness);
         await witness.prepare();
-        // It rejects if the cluster is destroyed.
+        // `#follow` rejects if the cluster is destroyed.
         this.#follow(witness).catch(() => undefined);
       }),
     );

@@ -121,7 +121,7 @@ export class HostTargets {
     return { name: knownHostName(target), lines: [] };
   }
 
-  /** The known keys of each jump host on the way to this host. */
+  /** The known keys of each jump host on the route to this host. */
   async knownJumpKeys(host: StoredHost): Promise<KnownHostLine[][]> {
     const found: KnownHostLine[][] = [];
     for (let { via } = await this.of(host); via?.kind === 'jump'; via = via.hop.via)

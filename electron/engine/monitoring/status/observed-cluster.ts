@@ -27,7 +27,7 @@ type Named = Pick<StoredMember, 'nodeId' | 'memberSlot' | 'name' | 'hostId' | 'p
 export interface DesiredMember extends NodeAddresses, Named, Pick<StoredMember, 'former' | 'isAbandoned'> {
   /** null or missing: the installation mode's default folder. */
   readonly dataFolder?: string | null | undefined;
-  /** Its data is being moved to another folder. */
+  /** The node's data is being moved to another folder. */
   readonly moving?: { readonly to: string | null } | null;
 }
 

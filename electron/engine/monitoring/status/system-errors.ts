@@ -1,6 +1,4 @@
-/**
- * Messages and advice for system errors that an operator fixes on the host. Shared by status and post-mortems. Pure.
- */
+/** Messages and advice for system errors that operators fix on the host. Shared by status and post-mortems. Pure. */
 import { type ErrorDetails, errorKindOf } from '../../../../cluster-node/shared/contract/common/error-kinds.ts';
 import { type SystemError, describeSystemError } from '../../../../cluster-node/shared/contract/common/system-error.ts';
 import { SYSTEM_USER } from '../../../../cluster-node/shared/contract/host/host-layout.ts';

@@ -183,7 +183,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
   };
 }
 
-/** It offers no remedy, because destroying the cluster would delete the data that reinstalled hosts have kept. */
+/** Offers no remedy, because destroying the cluster would delete the data that reinstalled hosts have kept. */
 function describeNoRecord({ hasNoRecord, runningChange, cluster, members }: ClusterStatus): string[] {
   if (!hasNoRecord || runningChange || cluster.lifecycle !== 'provisioned' || members.some(({ sample }) => sample))
     return [];

@@ -1,7 +1,4 @@
-/**
- * Stores the marks on charts' time axes: all consoles' operations, and upgrades, reboots and data replacements, whoever
- * made them.
- */
+/** Stores chart marks: all consoles' operations, and upgrades, reboots and data replacements, whoever made them. */
 import * as z from 'zod';
 import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 import { describeAuthor } from '../../../contract/authors.ts';

@@ -85,9 +85,7 @@ function inTimeline({ store }: Parts, clusterId: string): MembershipPeriod[] {
   });
 }
 
-/**
- * The flight records of a period's members. Omits nodes that joined later; nodes that have since left are unreadable.
- */
+/** The flight records of a period's members. Omits nodes that joined later; nodes that left since are unreadable. */
 export function recordsOfPeriod(
   parts: Parts,
   period: ClusterPeriod,

@@ -180,8 +180,8 @@ export class ClusterKeys {
   }
 
   /**
-   * Ends a replacement on this computer, so that a plan shows what the hosts lack. If it can, it goes back to the old
-   * authority. Otherwise what was issued stays. Either way the clients' files fit afterwards. Can be repeated.
+   * Ends a rotation on this computer, so that a plan shows what the hosts lack. Reverts to the old CA if possible, and
+   * otherwise keeps the issued certificates. In both cases the clients' files match afterwards. Can be repeated.
    */
   async giveUpRotation(nodeIds: readonly string[]): Promise<void> {
     const { rotation } = this;

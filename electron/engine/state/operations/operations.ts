@@ -162,9 +162,7 @@ export class OperationManager {
     }
   }
 
-  /**
-   * An operation's end is published only after `record` returns, because a command exits as soon as it sees the end.
-   */
+  /** An operation's end is published only after `record` returns, because a command exits when it sees the end. */
   beforeEnd(record: (ended: Operation) => Promise<void>): void {
     this.#beforeEnd = record;
   }

@@ -71,9 +71,7 @@ const generationStartSchema = z.object({
   revision: z.number().int(),
   /** How many members the previous generation had at its end. */
   membersBefore: z.number().int(),
-  /**
-   * The generation is known to have accepted a write. Until then it supersedes nothing and is no target for an undo.
-   */
+  /** The generation is known to have accepted a write. Until then it supersedes nothing and is not an undo target. */
   hasServed: z.boolean(),
 });
 export type GenerationStart = z.infer<typeof generationStartSchema>;
@@ -108,8 +106,8 @@ export const storedMemberSchema = memberAddressSchema.extend({
   /** With `isLeaving`: the node was abandoned while joining, and the next apply removes it. */
   isAbandoned: z.boolean().optional(),
   /**
-   * Its data is being moved from one folder to another; both as in `dataFolder`. `isCopied`: the new folder is complete
-   * and in use.
+   * The node's data is being moved from one folder to another; both as in `dataFolder`. `isCopied`: the new folder is
+   * complete and in use.
    */
   moving: z
     .object({ from: folderSchema.nullable(), to: folderSchema.nullable(), isCopied: z.boolean() })

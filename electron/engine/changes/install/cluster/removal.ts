@@ -1,6 +1,4 @@
-/**
- * Destroys a cluster, or resumes doing so. Each member is deleted once its host is clean; the keys are deleted last.
- */
+/** Destroys a cluster, or resumes doing so. Each member is deleted once its host is clean; the keys go last. */
 import { hostPaths } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { forgetHostAdvice } from '../../../hosts/registry/host-in-use.ts';

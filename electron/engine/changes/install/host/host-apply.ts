@@ -287,9 +287,7 @@ export class HostApply {
     });
   }
 
-  /**
-   * Asks the agent to start or restart the node, within a row. Needs no inspection. Throws FailureError, AgentError.
-   */
+  /** Has the agent start or restart the node, within a row. Needs no inspection. Throws FailureError, AgentError. */
   async ask(call: 'start' | 'restart'): Promise<StepResult> {
     const { cluster, member, host } = this.#desired;
     const at = { clusterId: cluster.clusterId, nodeId: member.nodeId, hostId: host.hostId };

@@ -38,9 +38,7 @@ export class HostRuntimes {
     return pinned ? { digest: pinned.sha256, bytes: pinned.bytes } : this.factsOf(installed ?? '');
   }
 
-  /**
-   * Returns the path of a runtime file with a verified digest. Throws FailureError `wrongArchitecture`, `noRuntime`.
-   */
+  /** The path of a runtime file with a verified digest. Throws FailureError `wrongArchitecture`, `noRuntime`. */
   async pathFor(machine: string, host: string): Promise<string> {
     const { pinned, installed } = this.#sourcesOf(machine, host);
     if (pinned === undefined) return installed ?? '';

@@ -47,7 +47,7 @@ export interface DesiredStateInput {
   readonly dataFolder: string | null;
   /** In `home` mode: the user's systemd instance starts the node at boot. */
   readonly userUnit: boolean;
-  /** Lingering must still be enabled for `userUnit`. This is done only for a node that is not installed yet. */
+  /** Set if lingering has yet to be enabled for `userUnit`. This is done only for a node that is not installed yet. */
   readonly linger?: { readonly user: string; readonly bySudo: boolean } | undefined;
   readonly shipped: Readonly<Record<'runtime' | 'release', { readonly digest: string; readonly bytes: number }>>;
   /** Snapshot for a restored cluster. null: the cluster starts empty. */

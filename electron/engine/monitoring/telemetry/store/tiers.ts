@@ -12,7 +12,10 @@ export const RETENTION_SECONDS = HISTORY_RETENTION_DAYS * 24 * 3600;
 
 export const SECONDS_TIER: HistoryTier = { name: 'seconds', stepSeconds: 1, keptSeconds: 3600 };
 export const MINUTES_TIER: HistoryTier = { name: 'minutes', stepSeconds: 60, keptSeconds: 14 * 24 * 3600 };
-/** Its table holds only what has become too old for `MINUTES_TIER`. Newer hours are combined from minutes when they are read. */
+/**
+ * This tier's table holds only what has become too old for `MINUTES_TIER`. Newer hours are combined from minutes when
+ * they are read.
+ */
 export const HOURS_TIER: HistoryTier = { name: 'hours', stepSeconds: 3600, keptSeconds: RETENTION_SECONDS };
 export const TEN_SECONDS_TIER: HistoryTier = { name: 'tens', stepSeconds: 10, keptSeconds: 24 * 3600 };
 /** Tiers that are computed from the seconds: lowest, highest and mean value of each interval. */
