@@ -116,7 +116,7 @@ export async function previewAction(parts: ReadOnlyContext<ActionContext>, actio
   };
 }
 
-/** Without a consent, any outage is accepted. Throws FailureError `refused`, `consentOutdatedError`, `notFound`. */
+/** Without a consent, any outage is accepted. Throws FailureError `refused`, `consentOutdated`, `notFound`. */
 export async function beginAction(parts: ActionContext, request: ChangeRequest<Action>): Promise<Operation> {
   const kind = actionKindOf(request.order);
   if (!('begin' in kind)) return beginChange(parts, act, { ...request, acceptOutage: true });

@@ -36,7 +36,7 @@ export function importCaKey(parts: ClusterContext, request: { sealed: string; pa
   );
 }
 
-/** Throws FailureError `notFound`, `noAuthorityKeyError`. */
+/** Throws FailureError `notFound`, `noAuthorityKey`. */
 async function sealKeys(
   { store, keysOf }: ClusterContext,
   { clusterId, passphrase }: { clusterId: string; passphrase: string },

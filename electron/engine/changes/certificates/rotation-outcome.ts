@@ -44,7 +44,7 @@ function runningNodes({ parts, cluster }: ClusterStepContext, { hosts }: Rotatio
   );
 }
 
-/** Fails with `notServingError`. */
+/** Fails with `notServing`. */
 export const connectAsClient = (progress: RotationProgress): ClusterStep => ({
   title: 'Connect as a client',
   risk: 'none',

@@ -49,7 +49,7 @@ export interface RotationFacts extends NodeFacts {
 }
 
 /**
- * These refusals end the operation, before any change: `noAuthorityKeyError`, `rotationUnderWay`, `notConfirmed`,
+ * These refusals end the operation, before any change: `noAuthorityKey`, `rotationUnderWay`, `notConfirmed`,
  * `refused`, `caCannotSign`, `wrongClock`, `noMajority`.
  */
 export const rotationChange: Change<Order, RotationFacts, ProvisioningParts> = {
@@ -266,7 +266,7 @@ interface Asked {
 
 /**
  * Returns the intermediate CA that signs after a rotation, and checks that the request can install it. null: the
- * cluster's own CA. Changes nothing. Throws FailureError `notFound`, `badCaError`, `caCannotSign`, `refused`.
+ * cluster's own CA. Changes nothing. Throws FailureError `notFound`, `badCa`, `caCannotSign`, `refused`.
  */
 async function nextIssuer(
   { parts, cluster }: { parts: ClusterContext; cluster: StoredCluster },

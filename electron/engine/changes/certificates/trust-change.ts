@@ -44,7 +44,7 @@ interface Facts extends NodeFacts {
   readonly earlier: readonly Advice[];
 }
 
-/** `observe` throws FailureError `badCaError`, `notFound`. */
+/** `observe` throws FailureError `badCa`, `notFound`. */
 export const trustChange: Change<TrustChangeRequest, Facts, ProvisioningParts> = {
   name: 'trust',
   async observe(parts, { clusterId, change }) {

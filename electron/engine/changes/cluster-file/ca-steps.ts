@@ -49,7 +49,7 @@ interface Request {
   readonly clientCas: readonly string[];
 }
 
-/** A new cluster needs no steps, but an unknown intermediate CA is still refused. Throws FailureError `badCaError`. */
+/** A new cluster needs no steps, but an unknown intermediate CA is still refused. Throws FailureError `badCa`. */
 export async function caSteps(
   { calls, keysOf, cas, clock }: FilePlanContext,
   { file, hosts, cluster, clientCas }: Request,

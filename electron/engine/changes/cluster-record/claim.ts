@@ -108,7 +108,7 @@ export class ClusterClaim implements ClusterLock {
   }
 
   /**
-   * Takes the lock and records that the operation is running. Throws FailureError `lockedByOtherError`, `behind`,
+   * Takes the lock and records that the operation is running. Throws FailureError `lockedByOther`, `behind`,
    * `recordNotOurs`, `noMajority`. Then nothing was changed.
    */
   async take(): Promise<void> {
@@ -188,7 +188,7 @@ export class ClusterClaim implements ClusterLock {
     await this.recordProgress();
   }
 
-  /** Records the success on the hosts, then releases the lock. Throws FailureError `notRecordedError`, `behind`. */
+  /** Records the success on the hosts, then releases the lock. Throws FailureError `notRecorded`, `behind`. */
   async succeed(outcome: string): Promise<void> {
     if (this.#state === 'free') return;
     const members = this.#hosts().filter(({ member }) => !member.isLeaving).length;

@@ -61,7 +61,7 @@ export class HostLocks {
   }
 
   /**
-   * Throws FailureError `lockedByOtherError`, `foreignFiles`, `noFlock`. Then the caller must still release the locks that
+   * Throws FailureError `lockedByOther`, `foreignFiles`, `noFlock`. Then the caller must still release the locks that
    * were taken.
    */
   async take(all: readonly MemberHost[]): Promise<TakenLocks> {

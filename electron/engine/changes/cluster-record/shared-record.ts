@@ -21,7 +21,7 @@ import { recordView } from './record-view.ts';
 const HELD_WITHIN_MS = 3000;
 
 /**
- * For short actions that do not take a lock. Throws FailureError `lockedByOtherError`. Hosts that do not answer do not
+ * For short actions that do not take a lock. Throws FailureError `lockedByOther`. Hosts that do not answer do not
  * prevent the action, because it may be an emergency.
  */
 export async function refuseWhileLocked(parts: ClusterContext, cluster: StoredCluster): Promise<void> {

@@ -13,7 +13,7 @@ import { refuseIfUnfinished, refuseConflict } from '../runner/conflicts.ts';
 
 /**
  * Stores new timeouts and settings, for the next apply. `askedBy`: the running operation that asks. Throws FailureError
- * `refused`, `behind`, `busy`, `unfinishedChangeError`, `notFound`.
+ * `refused`, `behind`, `busy`, `unfinishedChange`, `notFound`.
  */
 export async function configureCluster(parts: ClusterContext, wanted: ConfigureRequest, askedBy?: string) {
   const { store, audit, operations, nodes } = parts;

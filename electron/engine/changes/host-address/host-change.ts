@@ -160,7 +160,7 @@ export async function previewHostChange(parts: Reader, change: HostChange): Prom
   return { ...judgeHostChange(facts), runs: previewStepsOf(hostChange.plan(order, facts)) };
 }
 
-/** Returns once the host is stored. Throws FailureError `refused` with all reasons, `consentOutdatedError` and `busy`. */
+/** Returns once the host is stored. Throws FailureError `refused` with all reasons, `consentOutdated` and `busy`. */
 export function beginHostChange(parts: HostChangeParts, change: HostChange, whole?: Order['whole']): Promise<Followed> {
   const [followed, onFollowed] = sharedStepValue<Followed>();
   return parts.hostChanges(async () => {

@@ -23,7 +23,7 @@ export interface GoneHostParts {
   readonly forgetCluster: (clusterId: string) => Promise<void>;
 }
 
-/** Throws FailureError `notConfirmed`, `hostInUseError`, `hostAnswers`. */
+/** Throws FailureError `notConfirmed`, `hostInUse`, `hostAnswers`. */
 export async function forgetNodesOn(
   parts: GoneHostParts,
   { hostId, confirmName }: { hostId: string; confirmName: string | null },

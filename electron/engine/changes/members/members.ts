@@ -76,7 +76,7 @@ export async function previewMembers(
 
 export type MembersRequest = AcceptedRisks & { readonly change: MembersChange };
 
-/** Throws FailureError `refused`, `consentOutdatedError`, `notConfirmed`, `notAgreed`, `notFound`, `noAuthorityKeyError`. */
+/** Throws FailureError `refused`, `consentOutdated`, `notConfirmed`, `notAgreed`, `notFound`, `noAuthorityKey`. */
 export function beginMembersChange(
   parts: ProvisioningParts,
   { change, ...accepted }: MembersRequest,

@@ -71,7 +71,7 @@ export async function newMemberOf(
   };
 }
 
-/** A node's member slot is stored before the cluster assigns it. Throws FailureError `unfinishedChangeError`. */
+/** A node's member slot is stored before the cluster assigns it. Throws FailureError `unfinishedChange`. */
 export function refuseTakenSlot({ name }: StoredCluster, stored: readonly StoredMember[], memberSlot: number): void {
   const node = stored.find((one) => one.memberSlot === memberSlot)?.name;
   if (node === undefined) return;

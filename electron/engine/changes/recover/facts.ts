@@ -56,7 +56,7 @@ export async function findRecoveryFacts(
   };
 }
 
-/** Throws FailureError `noAuthorityKeyError`, `refused`. */
+/** Throws FailureError `noAuthorityKey`, `refused`. */
 export async function refuseWithoutKey(at: { parts: ClusterContext; cluster: StoredCluster }) {
   const [keys, cluster] = [at.parts.keysOf(at.cluster.clusterId), at.cluster.name];
   if ((await keys.authorityHere()).certificates.length > 0) return keys.refuseWithoutKey(cluster);

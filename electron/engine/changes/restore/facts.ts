@@ -57,7 +57,7 @@ export interface RestoreFacts {
 
 const NOT_COMPARED = { keys: null, auth: { now: null, after: null } };
 
-/** Throws FailureError `notFound`, `badBackup`, `nothingSetAside`, and `unfinishedChangeError` if that hides the source. */
+/** Throws FailureError `notFound`, `badBackup`, `nothingSetAside`, and `unfinishedChange` if that hides the source. */
 export async function observeRestore(parts: ClusterContext, order: RestoreInput): Promise<RestoreFacts> {
   const before = parts.store.cluster(order.clusterId);
   const [source, found] = await Promise.all([sourceOf(parts, before, order), circumstancesOf(parts, before)]);

@@ -117,7 +117,7 @@ export function previewStepsOf({ steps }: Pick<Shown, 'steps'>): string[] {
 
 /**
  * Returns the consent under which nodes are stopped. Nothing may be awaited between this and the start of the operation.
- * Throws the plan's refusals, and FailureError `consentOutdatedError`, `notAgreed`, `downgradeNotAccepted`, `notConfirmed`.
+ * Throws the plan's refusals, and FailureError `consentOutdated`, `notAgreed`, `downgradeNotAccepted`, `notConfirmed`.
  * Then nothing was changed.
  */
 export function admitChange(parts: RunnerContext, plan: AnyPlanOutline, accepted: AcceptedRisks): Consent | undefined {

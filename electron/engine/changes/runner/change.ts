@@ -44,7 +44,7 @@ export interface Change<Order, Facts, Context extends RunnerContext, Cluster = S
     /** The operation's row for reading the facts. */
     readonly row?: { readonly step: string; detail(facts: Facts): string };
   };
-  /** Scripts expect its conflicts to have the kind `refused`, not `busy` or `unfinishedChangeError`. */
+  /** Scripts expect its conflicts to have the kind `refused`, not `busy` or `unfinishedChange`. */
   readonly conflictsAsRefused?: true;
 }
 
@@ -132,7 +132,7 @@ export interface ChangeStep<Given> {
   readonly done?: string | (() => string);
   /** Evaluated right before the step. Default: the step always applies. */
   readonly applies?: (work: Given) => boolean;
-  /** For a consent that covers more than node stops, such as data loss. Throws FailureError `consentOutdatedError`. */
+  /** For a consent that covers more than node stops, such as data loss. Throws FailureError `consentOutdated`. */
   readonly checkConsent?: (work: Given) => unknown;
   /** An error ends the change. */
   readonly run: (work: Given) => unknown;
@@ -235,6 +235,6 @@ export interface RunnerContext {
   /** Contacts no host. */
   readonly newClaim: (request: ClaimRequest, at: ClaimContext) => ClusterLock;
   readonly newLock: (title: string, at: ClaimContext) => OuterLock;
-  /** Throws FailureError `lockedByOtherError`. */
+  /** Throws FailureError `lockedByOther`. */
   readonly refuseWhileHeld: (cluster: StoredCluster) => Promise<void>;
 }

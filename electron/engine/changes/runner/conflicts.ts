@@ -74,7 +74,7 @@ export function busyError({ title }: Operation, cluster: ConflictCandidate['clus
   });
 }
 
-/** `unfinished`: the blocking change and its remedies. Throws FailureError `unfinishedChangeError` unless null. */
+/** `unfinished`: the blocking change and its remedies. Throws FailureError `unfinishedChange` unless null. */
 export function refuseIfUnfinished(unfinished: Advice | null): void {
   if (unfinished !== null) throw unfinishedChangeError(unfinished);
 }

@@ -74,7 +74,7 @@ export function consentOutdatedError(
   });
 }
 
-/** Before the first change. Without `now`, only generation and members count. Throws FailureError `consentOutdatedError`. */
+/** Before the first change. Without `now`, only generation and members count. Throws FailureError `consentOutdated`. */
 export function refuseOutdatedConsent(given: Consent | undefined, status: ClusterStatus, now?: Consent): void {
   if (given === undefined) return;
   const nodes = [...status.members, ...status.leaving];

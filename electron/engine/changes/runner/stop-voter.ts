@@ -35,7 +35,7 @@ const LATE_ANSWERS = 3;
 
 /**
  * Runs `work`, which must stop the node first and may then wait until it is back. Throws FailureError
- * `consentOutdatedError`, `wouldLoseQuorum` and `busy` without running it.
+ * `consentOutdated`, `wouldLoseQuorum` and `busy` without running it.
  */
 export async function stopVoter<T>(port: NodePort, stop: StopRequest, work: () => Promise<T>): Promise<T> {
   const lockId = await admit(port, stop);

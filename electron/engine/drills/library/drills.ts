@@ -125,7 +125,7 @@ export class DrillService {
     return predictDrills(this.#options.resources, requests, stopped);
   }
 
-  /** Also throws FailureError `refused`, `notAgreed`, `notConfirmed`, `commandsNotAllowed`, `noAuthorityKeyError`. */
+  /** Also throws FailureError `refused`, `notAgreed`, `notConfirmed`, `commandsNotAllowed`, `noAuthorityKey`. */
   async run(order: DrillRequest): Promise<Operation> {
     const { operations, audit, store, refuseWhileHeld } = this.#options;
     const { clusterId } = order;

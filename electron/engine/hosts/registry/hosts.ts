@@ -153,7 +153,7 @@ export class HostRegistry {
     return true;
   }
 
-  /** Adds the host and tries to connect. It is added even if that fails. Throws FailureError `duplicateHostError`. */
+  /** Adds the host and tries to connect. It is added even if that fails. Throws FailureError `duplicateHost`. */
   async add(given: NewHost, origin: StoredHost['origin'] = 'operator'): Promise<HostView> {
     const address = hostAddressSchema.parse(given);
     const [twin] = duplicateHostsOf(address, this.#options.store.listHosts());
@@ -185,7 +185,7 @@ export class HostRegistry {
 
   /**
    * Changes address, port, user, jump hosts or transport, and connects. Throws FailureError `notFound`, and
-   * `duplicateHostError` if the fleet has that host already. `secret`: password or passphrase for the new login. null:
+   * `duplicateHost` if the fleet has that host already. `secret`: password or passphrase for the new login. null:
    * delete the stored one. `also`: further changes in the same transaction.
    */
   async move(
@@ -213,7 +213,7 @@ export class HostRegistry {
     await this.#tryGather(hostId);
   }
 
-  /** Like `tryNewLogin`, while the present connection stays open. Also throws FailureError `duplicateHostError`. */
+  /** Like `tryNewLogin`, while the present connection stays open. Also throws FailureError `duplicateHost`. */
   async tryOut(login: Omit<NewLogin, 'before'>): Promise<GatheredFacts> {
     const { wanted } = login;
     const before = this.get(wanted.hostId);
@@ -312,7 +312,7 @@ export class HostRegistry {
     return this.#live.get(hostId)?.gathered ?? null;
   }
 
-  /** Throws FailureError `hostInUseError` if the host has a node. */
+  /** Throws FailureError `hostInUse` if the host has a node. */
   async remove(hostId: string): Promise<void> {
     const host = this.get(hostId);
     const [member] = this.#options.store.listMembersOnHost(hostId);

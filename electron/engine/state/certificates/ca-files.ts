@@ -28,12 +28,12 @@ export function badCaError(message: string, nextStep: string): FailureError {
   return new FailureError({ kind: 'badCa', message: `${message} Nothing was changed.`, nextStep });
 }
 
-/** Keys are ignored. Throws FailureError `badCaError`, also for a file without a certificate. */
+/** Keys are ignored. Throws FailureError `badCa`, also for a file without a certificate. */
 export async function readCertificates(files: readonly string[]): Promise<readonly string[]> {
   return (await read(files, () => null)).certificates;
 }
 
-/** Throws FailureError `badCaError`, `wrongPassphrase`. */
+/** Throws FailureError `badCa`, `wrongPassphrase`. */
 export function readCertificatesAndKeys(
   files: readonly string[],
   passphrase: string | null,

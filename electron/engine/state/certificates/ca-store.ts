@@ -59,7 +59,7 @@ export class CaStore {
     return this.#all().find(([, { key }]) => isMatchingKeyPair({ certificate, key: key ?? '' }))?.[1].key ?? null;
   }
 
-  /** Returns the request as PEM. Throws FailureError `badCaError`. */
+  /** Returns the request as PEM. Throws FailureError `badCa`. */
   async request({ name, subject, keyType }: CaRequest): Promise<string> {
     const x509 = await loadX509();
     const parts = namePartsOf(subject ?? `CN=Synod ${name}`);
@@ -80,7 +80,7 @@ export class CaStore {
     return `${request.toString('pem').trim()}\n`;
   }
 
-  /** An existing name keeps its key and gets a new certificate. Throws FailureError `badCaError`, `wrongPassphrase`. */
+  /** An existing name keeps its key and gets a new certificate. Throws FailureError `badCa`, `wrongPassphrase`. */
   async add({ name, files, passphrase }: CaImport): Promise<StoredCa> {
     const { certificates, keys } = await readCertificatesAndKeys(files, passphrase);
     const before = this.#read(name)?.key;
@@ -128,7 +128,7 @@ export class CaStore {
   }
 }
 
-/** Throws FailureError `badCaError`, without the parser's message, which may quote the key. */
+/** Throws FailureError `badCa`, without the parser's message, which may quote the key. */
 export function parseIssuer(path: string, text: string): IntermediateIssuer | null {
   try {
     return intermediateIssuerSchema.nullable().parse(JSON.parse(text));

@@ -38,7 +38,7 @@ export interface TrustFacts {
   readonly needsUpgrade?: boolean;
 }
 
-/** A change that was made before is planned again, for the hosts that missed it. Throws FailureError `badCaError`. */
+/** A change that was made before is planned again, for the hosts that missed it. Throws FailureError `badCa`. */
 export async function planTrust(change: TrustChange, facts: TrustFacts): Promise<TrustPlan> {
   switch (change.kind) {
     case 'clientCaAdd':
@@ -52,7 +52,7 @@ export async function planTrust(change: TrustChange, facts: TrustFacts): Promise
   }
 }
 
-/** The CAs in each file that have signed no other certificate in that file. Throws FailureError `badCaError`. */
+/** The CAs in each file that have signed no other certificate in that file. Throws FailureError `badCa`. */
 export async function clientCasIn(files: readonly string[], nowUnixMs: number): Promise<string[]> {
   const lowest = new Set<string>();
   for (const file of files) {

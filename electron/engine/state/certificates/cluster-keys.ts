@@ -138,7 +138,7 @@ export class ClusterKeys {
     return { certificates, pair, isSuperseded: pair.certificate !== (await loadAuthorities([this.dir])).at(-1) };
   }
 
-  /** The CA that signs for clients: a new CA, once the nodes trust it. Throws FailureError `noAuthorityKeyError`. */
+  /** The CA that signs for clients: a new CA, once the nodes trust it. Throws FailureError `noAuthorityKey`. */
   async clientsAuthority(): Promise<KeyPair> {
     const isHandedOut = (await this.rotation.current())?.phase === 'handOut';
     return (isHandedOut ? await loadKeyPair([this.rotation.nextDir], CA_PAIR_NAME) : null) ?? this.#authority();
@@ -253,7 +253,7 @@ export class ClusterKeys {
     if (pair === null && certificates.length > 0) throw noAuthorityKeyError(cluster);
   }
 
-  /** The files for clients. Throws FailureError `noAuthorityKeyError`, `rotationUnderWay`. */
+  /** The files for clients. Throws FailureError `noAuthorityKey`, `rotationUnderWay`. */
   async handOut(cluster: string): Promise<AccessFiles> {
     await this.refuseWithoutKey(cluster);
     const { certificates } = await this.authorityHere();
@@ -270,7 +270,7 @@ export class ClusterKeys {
 
   /**
    * The console's certificate, which has root's rights. It is issued for each use and never stored, so nobody hands it
-   * to a client by mistake. Throws FailureError `noAuthorityKeyError`.
+   * to a client by mistake. Throws FailureError `noAuthorityKey`.
    */
   async consoleTls(): Promise<ConsoleTls> {
     const ca = await readFile(this.access().ca, 'utf8');
@@ -282,7 +282,7 @@ export class ClusterKeys {
     return { ca, cert: certificate, key };
   }
 
-  /** Issues a new certificate for a user, in place of the user's last one. Throws FailureError `noAuthorityKeyError`. */
+  /** Issues a new certificate for a user, in place of the user's last one. Throws FailureError `noAuthorityKey`. */
   async issueFor(user: string): Promise<AccessFiles> {
     const folder = this.#file(USERS_FOLDER);
     const pair = await issueCertificate(await this.clientsAuthority(), userLeafRequest(user), this.#clock());

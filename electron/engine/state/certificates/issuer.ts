@@ -56,7 +56,7 @@ export function issuerViewOf(issuer: Chain): IntermediateView {
   };
 }
 
-/** Finds the key's certificate and its chain, and tests them. Throws FailureError `badCaError`. */
+/** Finds the key's certificate and its chain, and tests them. Throws FailureError `badCa`. */
 export async function findIssuer(
   certificates: readonly string[],
   { key, nowUnixMs }: { key: string; nowUnixMs: number },

@@ -329,7 +329,7 @@ export class HostApply {
 
   /**
    * Inspects the host again. Any difference from the desired state is a failure, even if all steps succeeded. Throws
-   * FailureError `stateMismatchFailure`, `residue`.
+   * FailureError `notAsWanted`, `residue`.
    */
   async verify(): Promise<void> {
     await this.#step('Verify', async () => {

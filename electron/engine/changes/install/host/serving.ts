@@ -105,7 +105,7 @@ function noQuorum(status: ClusterStatus): FailureError {
 }
 
 /**
- * Writes and reads a test key. Throws FailureError `notServingError` with the node that failed. Deletes the key, after a
+ * Writes and reads a test key. Throws FailureError `notServing` with the node that failed. Deletes the key, after a
  * failure through each node once. So a key in `synod/verify/` only remains if no node works.
  *
  * The quota and a client's alarm are no failure of the operation, which may be their very repair. Where puts are

@@ -64,7 +64,7 @@ interface Replayer<Outcome> {
   ) => Promise<Outcome | UnusableFile>;
 }
 
-/** Throws FailureError `noRestorePointError`, `badBackup`, `badPiece`, `identityNeeded`, `folderNotRead`, `notReplayed`. */
+/** Throws FailureError `noSuchMoment`, `badBackup`, `badPiece`, `identityNeeded`, `folderNotRead`, `notReplayed`. */
 export async function replayToTarget(all: StoredArchive, order: Order, work: FetchContext): Promise<ReplayResult> {
   const { resources, target, to } = order;
   const wanted = { clusterName: all.clusterName, target };
