@@ -15,7 +15,7 @@ import { probeClientPorts } from './ask-ports.ts';
 /** A slower host is still detected by probing its client port. */
 const ANSWERS_WITHIN_MS = 3000;
 
-/** `lost`: the nodes whose hosts did not answer when the recovery was accepted. Throws FailureError `consentOutdated`. */
+/** `lost`: the nodes whose hosts did not answer when the operator consented. Throws FailureError `consentOutdated`. */
 export async function refuseIfMajorityReturned(
   { parts, cluster: { clusterId }, run }: ClusterStepContext,
   lost: readonly StoredMember[],
