@@ -45,7 +45,8 @@ export const helpCommands = (program: Command) => [
     about: `show help for a command or a topic (${TOPICS})`,
     engine: 'none',
     run({ words, ...given }) {
-      const text = helpTopics[words.join('-')];
+      const topic = words.join('-');
+      const text = Object.hasOwn(helpTopics, topic) ? helpTopics[topic] : undefined;
       if (text !== undefined) return printResult(given, { text }, () => splitLines(text));
       const found = words.reduce<Command | undefined>((above, word) => above && subcommand(above, word), program);
       if (!found) throw new UsageError(`no help for "${words.join(' ')}". Use a command, or one of ${TOPICS}.`);
