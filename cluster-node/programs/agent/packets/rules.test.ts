@@ -38,7 +38,7 @@ it('matches clients only where the node listens for them', async () => {
 });
 
 it('writes no text into a rule that is not a network', async () => {
-  await expect(matchesOf(cut('192.0.2.7 accept'))).rejects.toThrow('Invalid');
+  await expect(matchesOf(cut('192.0.2.7 accept'))).rejects.toMatchObject({ name: 'ZodError' });
 });
 
 it('knows an IPv4 address that is written as IPv6', async () => {
