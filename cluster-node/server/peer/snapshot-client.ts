@@ -43,8 +43,11 @@ interface ConnectionOptions {
   readonly signal: AbortSignal;
 }
 
-/** Whether the peer advises a node that starts at this position to fetch a snapshot. False after any failure. */
-export async function peerAdvisesSnapshot(position: StartPosition, options: ConnectionOptions): Promise<boolean> {
+/** Whether the peer advises a node that starts at this position to fetch a snapshot. null: it did not answer. */
+export async function peerAdvisesSnapshot(
+  position: StartPosition,
+  options: ConnectionOptions,
+): Promise<boolean | null> {
   const { socket, bodies, close } = connect(options);
   try {
     greet(await bodies.next(), options);
@@ -53,7 +56,7 @@ export async function peerAdvisesSnapshot(position: StartPosition, options: Conn
     const answer = decodeSnapshotFrame(await bodies.next());
     return answer.kind === 'advice' && answer.shouldFetch;
   } catch {
-    return false;
+    return null;
   } finally {
     close();
   }

@@ -59,11 +59,12 @@ interface RecoveryParts {
 export async function recoverNode(parts: RecoveryParts): Promise<RecoveredNode> {
   const { storage, snapshots, logger, onProgress } = parts;
   const { decidedUpTo } = storage.recovered;
+  const position = { decidedUpTo, foundUpTo: storage.foundUpTo };
   const settled = new AbortController();
   const { signal } = settled;
   const adviser = Promise.withResolvers<MemberAddress>();
   if (await maySkipRebuild(parts))
-    snapshots.askForAdvice({ decidedUpTo, foundUpTo: storage.foundUpTo }, signal, (peer) => {
+    snapshots.askForAdvice(position, signal, (peer) => {
       adviser.resolve(peer);
       settled.abort();
     });
@@ -77,7 +78,7 @@ export async function recoverNode(parts: RecoveryParts): Promise<RecoveredNode> 
   const peer = await adviser.promise;
   onProgress(`it is fetching a snapshot from ${peer.name}, because it is far behind`);
   logger.info({ decidedUpTo, peer: peer.name }, 'skipping the local state, because it is far behind');
-  return rebuild(parts, { replacement: await snapshots.fetchAsAdvised(peer, decidedUpTo + 1) });
+  return rebuild(parts, { replacement: await snapshots.fetchAsAdvised(peer, position) });
 }
 
 async function maySkipRebuild({ loaded, storage, store, logNotes }: RecoveryParts): Promise<boolean> {

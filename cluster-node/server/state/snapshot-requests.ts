@@ -148,7 +148,7 @@ export class SnapshotRequests {
   }
 
   #takesRequests(member: MemberSlot): boolean {
-    return supportsFeature(this.#parts.links.releaseOf(member) ?? 'first', 'requestedSnapshots');
+    return supportsFeature(this.#parts.links.releaseOf(member), 'requestedSnapshots');
   }
 
   /** A scheduled snapshot may follow the one that is being written, and would be paced by the load again. */

@@ -38,6 +38,7 @@ const MAX_SERVED = 2;
 const RETRY_MS = 3000;
 /** A starting node does not vote. After this long it starts from its own state, and then resumes the transfer. */
 const MAX_EARLY_FETCH_MS = 20_000;
+const ADVISER_POLL = { everyMs: 1000, timeoutMs: 2000 };
 
 /** When and whether a snapshot of about this size is written. */
 type Terms = (bytes: number) => Pick<SnapshotToWrite, 'afterBytes' | 'neededBytes'>;
@@ -350,10 +351,25 @@ export class SnapshotManager {
       );
   }
 
-  /** Makes one attempt, of limited duration; null if it fails. */
-  fetchAsAdvised(peer: MemberAddress, minSlot: Slot): Promise<InstalledState | null> {
-    const signal = AbortSignal.timeout(MAX_EARLY_FETCH_MS);
-    return this.#fetchFrom(peer, { minSlot, maxSlot: null, signal }, () => undefined);
+  /**
+   * Makes one attempt, of limited duration; null if it fails. If the peer hangs, the cluster may need this node's vote. The
+   * transfer cannot detect that, because it is silent while the snapshot is written, so the peer is also polled.
+   */
+  async fetchAsAdvised(peer: MemberAddress, position: StartPosition): Promise<InstalledState | null> {
+    const { hello, tls } = this.#parts;
+    const attempt = new AbortController();
+    const deadline = setTimeout(() => attempt.abort(), MAX_EARLY_FETCH_MS);
+    const polling = setInterval(async () => {
+      const signal = AbortSignal.timeout(ADVISER_POLL.timeoutMs);
+      if ((await peerAdvisesSnapshot(position, { peer, hello, tls, signal })) === null) attempt.abort();
+    }, ADVISER_POLL.everyMs);
+    try {
+      const wanted = { minSlot: position.decidedUpTo + 1, maxSlot: null, signal: attempt.signal };
+      return await this.#fetchFrom(peer, wanted, () => undefined);
+    } finally {
+      clearTimeout(deadline);
+      clearInterval(polling);
+    }
   }
 
   /** Resolves when the fetch that runs now has ended, however it ends. */

@@ -41,9 +41,7 @@ function slotsLogged(node: TestNode, message: string): number[] {
   return [...node.log.matchAll(new RegExp(`"slot":(\\d+).*"msg":"${message}"`, 'g'))].map(([, slot]) => Number(slot));
 }
 
-test('it skips its own state, and starts from a snapshot that a majority took for it', {
-  timeout: 240_000,
-}, async () => {
+async function startWithoutOneNode() {
   const cluster = await createTestCluster(3, { heartbeatMs: 100, electionTimeoutMs: 2000 });
   onTestFinished(() => cluster.close());
   const returning = cluster.node(3);
@@ -51,7 +49,25 @@ test('it skips its own state, and starts from a snapshot that a majority took fo
   await Promise.all([writeLog(returning, SLOTS.returning), ...others.map((node) => writeLog(node, SLOTS.others))]);
   for (const node of others) node.start();
   const leader = await cluster.leader(others, DEADLINE_MS);
+  return { cluster, returning, others, leader };
+}
 
+test('it gives up the snapshot when the leader hangs, because the cluster needs its vote', {
+  timeout: 240_000,
+}, async () => {
+  const { cluster, returning, others, leader } = await startWithoutOneNode();
+  returning.start();
+  await until('the advice', () => returning.log.includes('skipping the local state'), DEADLINE_MS);
+  process.kill(leader.pid, 'SIGSTOP');
+  onTestFinished(() => leader.kill());
+  await cluster.leader([returning, ...others.filter((node) => node !== leader)], DEADLINE_MS);
+  expect(returning.log).not.toMatch(/no snapshot from.*silent for 10 s[^]*"event":"started"/);
+});
+
+test('it skips its own state, and starts from a snapshot that a majority took for it', {
+  timeout: 240_000,
+}, async () => {
+  const { cluster, returning, others, leader } = await startWithoutOneNode();
   returning.start();
   await until('the start', () => returning.sample(), DEADLINE_MS);
   expect(returning.log).toMatch(/skipping the local state[^]*received a snapshot[^]*"event":"started"/);
