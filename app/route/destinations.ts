@@ -101,6 +101,7 @@ export const navDestinations: readonly NavDestination[] = [
     words: 'endpoints etcdctl application connection string',
     remedies: ['showAccess'],
   },
+  { label: 'Read or write a key', tab: 'data', words: 'get put set add create new edit update find keys values' },
   {
     label: 'List key changes',
     tab: 'data',

@@ -59,3 +59,9 @@ it('takes the period along to a host, but opens the table of incidents', () => {
   expect(formatRouteAtTime(host, 'last=30d&view=x')).toBe('#/host/h-ab12cd34/overview?last=30d');
   expect(formatRouteAtTime({ screen: 'incidents' }, 'last=30d')).toBe('#/incidents');
 });
+
+it('opens the list of incidents from a paused period, and explains that period only for a cluster', () => {
+  const period = 'from=2026-12-17T22:00:00Z&to=2026-12-17T23:00:00Z';
+  expect(formatRouteAtTime({ screen: 'incidents' }, period)).toBe('#/incidents');
+  expect(formatRouteAtTime({ screen: 'incidents', clusterId: 'c-1' }, period)).toBe(`#/incidents/c-1?${period}`);
+});

@@ -80,7 +80,8 @@ export function formatRoute(route: Route): string {
 
 /** The address of `route` with the period and the selected time of `query`, if the screen has a time. */
 export function formatRouteAtTime(route: Route, query: string): string {
-  const hasTime = route.screen === 'cluster' || route.screen === 'host' || route.screen === 'incidents';
+  // A period is explained for one cluster. Without a cluster, the address is that of the list of incidents.
+  const hasTime = 'clusterId' in route || 'hostId' in route;
   // With "last", the page of incidents would explain that period instead of showing its table.
   const kept = route.screen === 'incidents' ? /^(from|to|at)=/ : /^(from|to|at|last)=/;
   const time = query.split('&').filter((part) => hasTime && kept.test(part));

@@ -1,5 +1,5 @@
 import { CSPProvider } from '@base-ui/react/csp-provider';
-import { lazy, memo, Suspense, useEffect } from 'react';
+import { lazy, memo, Suspense, useEffect, useState } from 'react';
 import { GlobalDialogs } from '../dialogs/action-dialog.tsx';
 import { closeStaleDialog } from '../dialogs/requests.ts';
 import { fleetStore } from '../live/fleet.ts';
@@ -19,16 +19,15 @@ import { useTransitionValue } from '../ui/use-transition-value.ts';
 import { ConnectionNotice } from './connection-notice.tsx';
 import { ErrorBoundary } from './error-boundary.tsx';
 import { ShortcutHelp } from './key-help.tsx';
-import { registerShortcuts, paletteOpening } from './keys.ts';
+import { registerShortcuts } from './keys.ts';
 import { OperationTray } from './operation-tray.tsx';
 import { usePageTitle } from './page-title.ts';
+import { CommandPalette } from './palette/palette.tsx';
 import { PromptDialogs } from './prompt-dialog.tsx';
 import { Sidebar } from './sidebar.tsx';
 
 const IncidentsScreen = lazy(() => import('../screens/incidents/incidents-screen.tsx'));
 const BundleScreen = lazy(() => import('../screens/incidents/bundle-screen.tsx'));
-
-const Palette = lazy(async () => ({ default: (await import('./palette/palette.tsx')).CommandPalette }));
 
 export function App() {
   const route = useRoute();
@@ -36,7 +35,9 @@ export function App() {
   const shown = useTransitionValue(route);
   // Times are shown everywhere, so a change of the time zone renders everything again.
   useStore(timeZone.store);
-  useEffect(registerShortcuts, []);
+  // Not a store, which renders a frame later: the palette must open or close before the next key arrives.
+  const [isPaletteOpen, setPaletteOpen] = useState(false);
+  useEffect(() => registerShortcuts(setPaletteOpen), []);
   useEffect(closeStaleDialog, [route]);
   usePageTitle(route);
   useIdInAddress(route);
@@ -53,7 +54,7 @@ export function App() {
         >
           Skip to content
         </a>
-        <Sidebar route={route} />
+        <Sidebar route={route} onSearch={() => setPaletteOpen(true)} />
         <div className="flex min-h-0 min-w-0 flex-col">
           <ConnectionNotice />
           <main
@@ -74,7 +75,7 @@ export function App() {
       <GlobalDialogs />
       <ShortcutHelp />
       <OpenedRunbook />
-      <OpenPalette />
+      {isPaletteOpen && <CommandPalette onClose={() => setPaletteOpen(false)} />}
       <PromptDialogs />
     </CSPProvider>
   );
@@ -111,16 +112,6 @@ function useIdInAddress(route: Route): void {
 function subjectOf(route: Route): string {
   if (route.screen === 'cluster') return route.clusterId;
   return route.screen === 'host' ? route.hostId : route.screen;
-}
-
-function OpenPalette() {
-  const opening = useStore(paletteOpening);
-  if (opening === null) return null;
-  return (
-    <Suspense fallback={null}>
-      <Palette key={opening} onClose={() => paletteOpening.set(null)} />
-    </Suspense>
-  );
 }
 
 const Screen = memo(function Screen({ route }: { route: Route }) {

@@ -9,27 +9,9 @@ import { createStore } from '../state/store.ts';
 import { canNavigate } from './back-forward.ts';
 
 export const shortcutHelpOpen = createStore(false);
-/** Each opening has a number, so that a palette that is closed and opened within one frame starts afresh. null: closed. */
-export const paletteOpening = createStore<number | null>(null);
-let openings = 0;
 
 /** The pages of a cluster by the first letter of their name. Pressing a letter again goes to its next page. */
 export const tabsByKey = Map.groupBy(clusterTabs, (tab) => pageName(tab).charAt(0).toLowerCase());
-
-/** Text that was typed after Ctrl K, before the palette was rendered. */
-let typedAhead = '';
-
-export function openPalette(): void {
-  typedAhead = '';
-  openings += 1;
-  paletteOpening.set(openings);
-}
-
-export function takeTypedAhead(): string {
-  const typed = typedAhead;
-  typedAhead = '';
-  return typed;
-}
 
 /** Screens for the key after "g". */
 const places: Readonly<Record<string, Route>> = {
@@ -45,29 +27,25 @@ let goPressedAtMs = Number.NEGATIVE_INFINITY;
  * Listens until the returned function is called. It uses the capture phase, because a popup that handles Esc would
  * otherwise already be closed.
  */
-export function registerShortcuts(): () => void {
-  window.addEventListener('keydown', onKey, { capture: true });
-  return () => window.removeEventListener('keydown', onKey, { capture: true });
+export function registerShortcuts(setPaletteOpen: (isOpen: boolean) => void): () => void {
+  const listener = (event: KeyboardEvent) => onKey(event, setPaletteOpen);
+  window.addEventListener('keydown', listener, { capture: true });
+  return () => window.removeEventListener('keydown', listener, { capture: true });
 }
 
-function onKey(event: KeyboardEvent): void {
+function onKey(event: KeyboardEvent, setPaletteOpen: (isOpen: boolean) => void): void {
   // The drill editor is in a shadow tree, for which `event.target` gives only the host.
   const [inner] = event.composedPath();
   const target = inner instanceof Element ? inner : null;
   if (target?.closest('.xterm')) return;
   const isPalette = (event.ctrlKey || event.metaKey) && !event.altKey && event.key.toLowerCase() === 'k';
   const hasPopup = document.querySelector('[role=dialog], [role=menu]') !== null;
-  const hasPalette = paletteOpening.get() !== null;
-  if (isPalette && (!hasPopup || hasPalette)) {
+  if (isPalette) {
     event.preventDefault();
-    return hasPalette ? paletteOpening.set(null) : openPalette();
+    // This closes an open palette, and opens none over another popup.
+    return setPaletteOpen(!hasPopup);
   }
   if (event.ctrlKey || event.metaKey || event.altKey || hasPopup) return;
-  if (hasPalette) {
-    if (event.key.length === 1) typedAhead += event.key;
-    event.preventDefault();
-    return;
-  }
   if (target?.closest('input, select, textarea, [contenteditable]')) leaveFilter(target, event.key);
   else if (onPlainKey(event.key, event.timeStamp)) event.preventDefault();
 }

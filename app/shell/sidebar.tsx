@@ -5,7 +5,6 @@ import { fleetStore } from '../live/fleet.ts';
 import { incidentsStore } from '../live/incidents/incidents.ts';
 import { useOperations } from '../live/operations.ts';
 import { formatRoute, type Route } from '../route/route.ts';
-import { useLinkAtTime } from '../route/router.ts';
 import { engineNow } from '../state/clock.ts';
 import { useEngineConnected } from '../state/connection.ts';
 import { theme } from '../state/preferences.ts';
@@ -15,15 +14,14 @@ import { HealthIcon } from '../ui/condition.tsx';
 import { IconAction } from '../ui/icon-action.tsx';
 import { formatZone } from '../words/format.ts';
 import { canNavigate, subscribeToNavigation } from './back-forward.ts';
-import { shortcutHelpOpen, openPalette } from './keys.ts';
+import { shortcutHelpOpen } from './keys.ts';
 import { countFailuresAfter } from './results.ts';
 
-export function Sidebar({ route }: { route: Route }) {
+export function Sidebar({ route, onSearch }: { route: Route; onSearch: () => void }) {
   const snapshot = useStore(fleetStore);
   const zone = formatZone(snapshot?.atUnixMs ?? engineNow());
   const reached = useEngineConnected();
   const unread = useStore(incidentsStore).filter(({ isRead }) => !isRead);
-  const linkTo = useLinkAtTime();
   const shown = snapshot?.clusters.find(({ clusterId, nodes }) =>
     route.screen === 'host'
       ? nodes.some(({ hostId }) => hostId === route.hostId)
@@ -46,7 +44,7 @@ export function Sidebar({ route }: { route: Route }) {
       </div>
       <button
         type="button"
-        onClick={openPalette}
+        onClick={onSearch}
         className="mb-1.5 flex items-center gap-2 rounded-md border border-line bg-panel px-2.5 py-1.5 text-faint hover:border-edge hover:text-dim"
       >
         <Search aria-hidden className="size-3.5" />
@@ -59,7 +57,7 @@ export function Sidebar({ route }: { route: Route }) {
         Fleet
       </Entry>
       <Entry
-        href={(route.screen === 'incidents' ? formatRoute : linkTo)({
+        href={formatRoute({
           screen: 'incidents',
           ...(shown &&
             unread.every((one) => concernsCluster(one, shown.clusterId, shown.nodes)) && {

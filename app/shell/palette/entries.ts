@@ -32,7 +32,7 @@ const tabAliases: Record<ClusterTab, string> = {
   log: 'slots raft index replicated entries',
   journal: 'journal messages output errors syslog',
   clients: 'who busiest top calls requests traffic load slow prefixes connections watchers',
-  data: 'keys values kv etcd database browse get put edit delete import export',
+  data: 'keys values kv etcd database browse delete import export',
   faults: 'partition isolate leader pause cut network split chaos inject delay loss slow disk',
   drills: 'run game day exercise simulate reports',
   backups: 'snapshots',
@@ -44,7 +44,7 @@ const tabAliases: Record<ClusterTab, string> = {
 const listed = navDestinations.filter(({ words }) => words !== undefined);
 
 /** Actions that the engine offers for a cluster now. */
-export type AvailableActionsLookup = (clusterId: string) => readonly AvailableAction[];
+type AvailableActionsLookup = (clusterId: string) => readonly AvailableAction[];
 
 export function paletteEntries(
   { clusters, hosts }: Pick<FleetSnapshot, 'clusters' | 'hosts'>,

@@ -3,53 +3,29 @@ import * as z from 'zod';
 import { Autocomplete } from '@base-ui/react/autocomplete';
 import { Dialog } from '@base-ui/react/dialog';
 import { ArrowRight, Search, Zap } from 'lucide-react';
-import { useCallback, useEffect, useMemo, useState } from 'react';
+import { useEffect, useMemo, useState } from 'react';
 import type { AvailableAction } from '../../../electron/contract/actions.ts';
 import { fleetStore } from '../../live/fleet.ts';
 import { engine } from '../../state/connection.ts';
 import { persistedStore } from '../../state/preferences.ts';
-import { takeTypedAhead } from '../keys.ts';
-import { paletteEntries, type AvailableActionsLookup, type PaletteEntry } from './entries.ts';
+import { paletteEntries, type PaletteEntry } from './entries.ts';
 import { fuzzySearch } from './search.ts';
 
 const SHOWN = 40;
 
-/** Opens when the engine has listed the possible actions. What is typed before that is kept (keys.ts). */
-export function CommandPalette({ onClose }: { onClose: () => void }) {
-  const [offersOf, setOffersOf] = useState<AvailableActionsLookup | null>(null);
-  useEffect(() => void offersNow((offers) => setOffersOf(() => offers)), []);
-  return offersOf === null ? null : <OpenPalette offersOf={offersOf} onClose={onClose} />;
-}
+/** The dialog would move the focus a frame later, and lose what is typed until then. */
+const focusAtOnce = (input: HTMLInputElement | null) => input?.focus();
 
-function OpenPalette({ offersOf, onClose }: { offersOf: AvailableActionsLookup; onClose: () => void }) {
-  const all = useMemo(() => paletteEntries(fleetStore.get() ?? { clusters: [], hosts: [] }, offersOf), [offersOf]);
-  // Actions that the engine lists late come last. If they moved the others while typing, Enter could select the wrong one.
-  const [entries] = useState(all);
+export function CommandPalette({ onClose }: { onClose: () => void }) {
+  const groups = useEntryGroups();
   const [recent] = useState(recentEntries.get);
   const [query, setQuery] = useState('');
-  // A ref callback runs before the first paint, so no typed character is lost.
-  const begin = useCallback((input: HTMLInputElement | null) => {
-    if (input === null) return;
-    input.focus();
-    setQuery(takeTypedAhead());
-  }, []);
-  const [chosen, setChosen] = useState<PaletteEntry | null>(null);
-  const found = useMemo(() => {
-    const early = new Set(entries.map(({ id }) => id));
-    const late = all.filter(({ id }) => !early.has(id));
-    return [entries, late].flatMap((some) => fuzzySearch(some, { query, recent, limit: SHOWN }));
-  }, [all, entries, query, recent]);
+  const found = useMemo(
+    () => groups.flatMap((entries) => fuzzySearch(entries, { query, recent, limit: SHOWN })),
+    [groups, query, recent],
+  );
   return (
-    <Dialog.Root
-      open={chosen === null}
-      onOpenChange={(open) => !open && onClose()}
-      onOpenChangeComplete={(open) => {
-        if (open || chosen === null) return;
-        onClose();
-        // Only after closing. The closing palette would otherwise take the focus from the dialog that the entry opens.
-        chosen.run();
-      }}
-    >
+    <Dialog.Root open onOpenChange={(open) => !open && onClose()}>
       <Dialog.Portal>
         <Dialog.Backdrop className="fixed inset-0 z-40 bg-shade" />
         <Dialog.Popup
@@ -71,7 +47,7 @@ function OpenPalette({ offersOf, onClose }: { offersOf: AvailableActionsLookup; 
             <div className="flex items-center gap-2.5 border-b border-line px-4">
               <Search aria-hidden className="size-4 shrink-0 text-faint" />
               <Autocomplete.Input
-                ref={begin}
+                ref={focusAtOnce}
                 aria-label="Search screens and actions"
                 placeholder="Search for a cluster, screen or action…"
                 className="h-12 w-full bg-transparent text-base outline-none placeholder:text-faint"
@@ -85,7 +61,8 @@ function OpenPalette({ offersOf, onClose }: { offersOf: AvailableActionsLookup; 
                   value={entry}
                   onClick={() => {
                     rememberEntry(entry.id);
-                    setChosen(entry);
+                    onClose();
+                    entry.run();
                   }}
                   className="flex cursor-default items-center gap-2.5 rounded-md px-2.5 py-1.5 outline-none select-none data-highlighted:bg-raise"
                 >
@@ -112,21 +89,29 @@ function Mark({ kind }: { kind: PaletteEntry['kind'] }) {
   return <Icon aria-hidden className="size-3.5 shrink-0 text-faint" />;
 }
 
-/** Without an answer by then, the palette opens without actions. */
-const PATIENCE_MS = 500;
+/** Actions that the engine lists later come last. If they moved the other entries, Enter could select the wrong one. */
+const LATE_AFTER_MS = 500;
 
-/** Calls `tell` with the actions that the engine offers for each cluster, and again after each late response. */
-async function offersNow(tell: (offersOf: AvailableActionsLookup) => void): Promise<void> {
-  const offers = new Map<string, readonly AvailableAction[]>();
-  const tellKnown = () => tell((clusterId) => offers.get(clusterId) ?? []);
-  let isLate = false;
-  const asked = (fleetStore.get()?.clusters ?? []).map(async ({ clusterId }) => {
-    offers.set(clusterId, await engine().actions.offers({ clusterId }));
-    if (isLate) tellKnown();
-  });
-  await Promise.race([Promise.allSettled(asked), new Promise((resolve) => setTimeout(resolve, PATIENCE_MS))]);
-  isLate = true;
-  tellKnown();
+/** The entries, in groups that are ranked separately. The actions of each cluster are added when the engine lists them. */
+function useEntryGroups(): readonly (readonly PaletteEntry[])[] {
+  const [fleet] = useState(() => fleetStore.get() ?? { clusters: [], hosts: [] });
+  const [groups, setGroups] = useState(() => [paletteEntries(fleet, () => [])]);
+  useEffect(() => {
+    const offers = new Map<string, readonly AvailableAction[]>();
+    const lateAtMs = performance.now() + LATE_AFTER_MS;
+    const requests = fleet.clusters.map(async ({ clusterId }) => {
+      offers.set(clusterId, await engine().actions.offers({ clusterId }));
+      const all = paletteEntries(fleet, (id) => offers.get(id) ?? []);
+      if (performance.now() < lateAtMs) return setGroups([all]);
+      setGroups(([early = []]) => {
+        const ids = new Set(early.map(({ id }) => id));
+        return [early, all.filter(({ id }) => !ids.has(id))];
+      });
+    });
+    // Without an engine, the palette still finds the screens.
+    void Promise.allSettled(requests);
+  }, [fleet]);
+  return groups;
 }
 
 const MAX_RECENT = 8;

@@ -143,12 +143,23 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await closePopup();
   });
 
+  it('loses no key when the palette is used twice without a pause, even while the engine is slow', async () => {
+    const answer = engine.stall();
+    for (const text of ['charts', 'alerts']) {
+      await press('Control+k');
+      await page.keyboard.insertText(text);
+      await press('Enter');
+    }
+    answer();
+    await isAt(`${cluster}/alerts`);
+  });
+
   it('has a key for each screen, and lists them', async () => {
     await press('?');
     await shown(page.getByRole('dialog'), /c\s+Charts; again: Clients/);
     await press('n');
     await closePopup();
-    await isAt('#/host/h-host0002/overview');
+    await isAt(`${cluster}/alerts`);
     const places = { a: '#/audit', p: '#/settings', f: '#/fleet' };
     for (const [key, hash] of Object.entries(places)) {
       await press('g', key);
@@ -354,6 +365,10 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await shown(entry, /^Incidents\s*$/);
     await list.getByRole('link', { name: /has no quorum/ }).click();
     await expect.poll(() => new URL(page.url()).hash, PATIENCE).toMatch(/^#\/incidents\/c-orders01\?from=/);
+    await press('1');
+    await expect.poll(() => page.url(), PATIENCE).toContain(`${cluster}/overview?from=`);
+    await entry.click();
+    await isAt('#/incidents/c-orders01');
   });
 
   it('has no axe violation with anything open, dark or light', async () => {
