@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { columnsToRows } from '../live/rows.ts';
-import { formatLineValue, areAllLinesUnknown } from './chart-line.ts';
+import { formatLineValue, areAllLinesUnknown, formatNearestValue } from './chart-line.ts';
+import { recorded } from './recording-under-test.ts';
 
 const line = { series: 'n/fsyncP99Ms', name: 'node-1', colour: 'red', group: 1, idleWhile: 'n/decidedUpTo' };
 
@@ -19,4 +20,13 @@ it('calls a node unknown only while it is a member', () => {
   const rows = columnsToRows({ atUnixMs: [1, 3, 5], series: {} });
   expect(rows.map((row) => formatLineValue(member, row, String))).toEqual(['–', 'unknown', '–']);
   expect(rows.map((row) => areAllLinesUnknown([member], row))).toEqual([false, true, false]);
+});
+
+it.each([
+  ['7...8', '7'],
+  ['7...', '7'],
+  ['7.........8', 'unknown'],
+  ['7.........', 'unknown'],
+])('reads the third second of %s as %s', (values, text) => {
+  expect(formatNearestValue(line, { ...recorded({ [line.series]: values }), at: 2000 }, String)).toBe(text);
 });

@@ -10,6 +10,8 @@ export interface ChartLine extends MemberTenure {
   readonly name: string;
   /** A CSS colour. */
   readonly colour: string;
+  /** A host has the colour of its node. These are the colours of its earlier nodes, oldest first. */
+  readonly formerColours?: readonly { readonly colour: string; readonly untilUnixMs: number }[];
   /** Member slot of the line's node. Lines of one group are singled out together in all charts. */
   readonly group: number | null;
   /** Another series. If it has a value and this line has none, there was nothing to measure. */
@@ -30,6 +32,11 @@ export function themedChartLine(series: string, name: string, colour: string): C
 /** "node-1 p99". */
 export function lineName({ name, part }: ChartLine): string {
   return part === undefined ? name : `${name} ${part}`;
+}
+
+/** `at` null: the latest colour. */
+export function lineColourAt({ colour, formerColours }: ChartLine, at: number | null): string {
+  return formerColours?.find(({ untilUnixMs }) => at !== null && at < untilUnixMs)?.colour ?? colour;
 }
 
 /** SVG attributes of the line. */
@@ -60,6 +67,11 @@ export function formatNearestValue(
   const row = rowAt(rows, at);
   if (row === undefined || seriesValueAt(row, line.series) !== null) return formatLineValue(line, row, format);
   const near = rows.filter(({ t }) => t <= row.t && row.t - t < MAX_JOINED_GAP_MS);
+  const isKnown = (one: SampleRow) => !areAllLinesUnknown([line], one);
+  const joinedUntil = (near.findLast(isKnown) ?? row).t + MAX_JOINED_GAP_MS;
+  const next = rows.find((one) => one.t >= row.t && (isKnown(one) || one.t >= joinedUntil));
+  // The next sample is not merely late: the curve is interrupted here.
+  if (next !== undefined && !isKnown(next)) return formatLineValue(line, row, format);
   const measured = near.findLast((one) => seriesValueAt(one, line.series) !== null);
   return formatLineValue(line, measured ?? near.findLast((one) => isIdle(line, one)) ?? row, format);
 }

@@ -60,6 +60,20 @@ export function curvePointsOf(
   return points;
 }
 
+/** A line as one curve for each of its colours. Consecutive curves share a row, so that they join. */
+export function colouredCurvesOf(recording: Recording, line: ChartLine, range: AxisRange) {
+  const { rows } = recording;
+  let first = 0;
+  return [...(line.formerColours ?? []), { colour: line.colour, untilUnixMs: Infinity }].map(
+    ({ colour, untilUnixMs }) => {
+      const last = rows.findLastIndex(({ t }) => t < untilUnixMs);
+      const points = curvePointsOf({ ...recording, rows: rows.slice(first, last + 1) }, line, range);
+      first = Math.max(first, last);
+      return { id: `${line.series} ${untilUnixMs}`, line: { ...line, colour }, points };
+    },
+  );
+}
+
 /** A path of the values that stand between two gaps. A line would not show them. */
 export function isolatedPointsPath(points: readonly PlotPoint[]): string {
   const isGap = (at: number) => points[at]?.y == null;

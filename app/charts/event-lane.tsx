@@ -27,7 +27,8 @@ export function useEventSpans(): (TimelineSpan & { readonly incident?: Incident 
     ),
     ...incidents.map((incident) => {
       const { title, level, beganAtUnixMs, endedAtUnixMs } = incident;
-      return { ...span({ title, fromUnixMs: beganAtUnixMs, toUnixMs: endedAtUnixMs }, level), incident };
+      const priority = level === 'bad' ? 2 : 1;
+      return { ...span({ title, fromUnixMs: beganAtUnixMs, toUnixMs: endedAtUnixMs }, level), priority, incident };
     }),
   ].filter(({ fromUnixMs, toUnixMs }) => fromUnixMs <= axis.toUnixMs && toUnixMs >= axis.fromUnixMs);
 }

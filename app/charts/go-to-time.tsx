@@ -20,6 +20,7 @@ export function GoToTime(props: {
     });
     if (typeof time !== 'number') setProblem(time.message);
     else if (time === 0) setProblem('the history does not go back that far');
+    else if (time > props.now()) setProblem('the history ends before that time');
     else props.onTime(time);
   };
   return (

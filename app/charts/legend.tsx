@@ -5,7 +5,7 @@ import { useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
 import { nodeColour } from '../ui/node-colour.ts';
 import { ChartSubjectContext, hoveredTime } from './chart-context.ts';
-import { type ChartLine, lineExistsAt, formatNearestValue } from './chart-line.ts';
+import { type ChartLine, lineColourAt, lineExistsAt, formatNearestValue } from './chart-line.ts';
 import { useGapText } from './gap-marks.tsx';
 import { MAX_JOINED_GAP_MS } from './gaps.ts';
 import { type Chart, lineGroupOf, isolatedLineGroup } from './use-chart.ts';
@@ -70,7 +70,9 @@ export function Legend({ chart }: { chart: Chart }) {
 
 function mainLinesAt({ lines, recording }: Chart, at: number | null): ChartLine[] {
   const row = rowAt(recording.rows, at);
-  return lines.filter((line) => !line.isMinor && (lineExistsAt(line, row) || seriesValueAt(row, line.series) !== null));
+  return lines
+    .filter((line) => !line.isMinor && (lineExistsAt(line, row) || seriesValueAt(row, line.series) !== null))
+    .map((line) => ({ ...line, colour: lineColourAt(line, at) }));
 }
 
 /** All values at one time, beside the pointer. */

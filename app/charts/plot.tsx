@@ -5,7 +5,14 @@ import type { Recording } from '../live/recording.ts';
 import { seriesValueAt } from '../live/rows.ts';
 import { valueAxis } from './axes.ts';
 import { type ChartLine, areAllLinesUnknown, lineAttributes } from './chart-line.ts';
-import { gapBridgePath, isolatedPointsPath, PLOT_HEIGHT, type PlotPoint, curvePointsOf, PLOT_WIDTH } from './curves.ts';
+import {
+  gapBridgePath,
+  isolatedPointsPath,
+  PLOT_HEIGHT,
+  type PlotPoint,
+  colouredCurvesOf,
+  PLOT_WIDTH,
+} from './curves.ts';
 import { GapMarks } from './gap-marks.tsx';
 import { findDataGaps } from './gaps.ts';
 import { ChartMarks } from './marks.tsx';
@@ -20,7 +27,7 @@ const pen = { fill: 'none', strokeLinecap: 'round', vectorEffect: 'non-scaling-s
 const PlotLines = memo(function PlotLines({ chart }: { chart: Chart }) {
   const curves = useMemo(() => {
     const curvesOf = (recording: Recording, lines: readonly ChartLine[]) =>
-      lines.map((line) => ({ line, points: curvePointsOf(recording, line, chart) }));
+      lines.flatMap((line) => colouredCurvesOf(recording, line, chart));
     const main = chart.lines.filter(({ isMinor }) => !isMinor);
     const minor = chart.lines.filter(({ isMinor }) => isMinor);
     return {
@@ -39,9 +46,9 @@ const PlotLines = memo(function PlotLines({ chart }: { chart: Chart }) {
       preserveAspectRatio="none"
       overflow="visible"
     >
-      {ranges.map(({ line, points }) => (
+      {ranges.map(({ id, line, points }) => (
         <Curve
-          key={line.series}
+          key={id}
           {...pen}
           {...lineAttributes(line)}
           points={points}
@@ -49,12 +56,12 @@ const PlotLines = memo(function PlotLines({ chart }: { chart: Chart }) {
         />
       ))}
       {earlier.map((curve) => (
-        <g key={curve.line.series} opacity={0.55} strokeDasharray="5 4" data-testid="earlier-line">
+        <g key={curve.id} opacity={0.55} strokeDasharray="5 4" data-testid="earlier-line">
           <PlotLine {...curve} isCounter={false} />
         </g>
       ))}
       {[...minor, ...main].map((curve) => (
-        <PlotLine key={curve.line.series} {...curve} isCounter={chart.isCounter === true} />
+        <PlotLine key={curve.id} {...curve} isCounter={chart.isCounter === true} />
       ))}
     </svg>
   );

@@ -7,25 +7,36 @@ export interface TimelineSpan extends Period {
   readonly text: string;
   /** A CSS colour. */
   readonly colour: string;
+  /** Where names compete for room, the higher priority wins. Default: 0. */
+  readonly priority?: number;
 }
 
 const LETTER_PX = 6.4;
 const MIN_LETTERS = 12;
+/** A later name may shorten a name that was placed before it to this length. */
+const RESERVED_LETTERS = 24;
 
-/** The newest spans get their names first. `left` and `room` position the name, in percent. */
+/** Names are placed by priority, then newest first. `left` and `room` position the name, in percent. */
 export function layoutSpans(spans: readonly TimelineSpan[], axis: Period, widthPx: number) {
   const widthOf = (letters: number) => (100 * (letters + 1) * LETTER_PX) / widthPx;
-  let freeUpTo = 100;
+  const taken: { left: number; right: number }[] = [];
+  const freeUpTo = (from: number) =>
+    Math.min(100, ...taken.filter(({ left }) => left > from).map(({ left }) => left - widthOf(0)));
   return spans
     .filter(({ fromUnixMs, toUnixMs }) => fromUnixMs <= axis.toUnixMs && toUnixMs >= axis.fromUnixMs)
-    .sort((a, b) => b.fromUnixMs - a.fromUnixMs)
+    .sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0) || b.fromUnixMs - a.fromUnixMs)
     .map((span) => {
-      const start = axisPercentAt(span.fromUnixMs, axis);
-      const left = freeUpTo < 100 ? start : Math.max(0, Math.min(start, 100 - widthOf(span.text.length)));
-      const room = freeUpTo - left >= widthOf(Math.min(MIN_LETTERS, span.text.length - 1)) ? freeUpTo - left : 0;
-      if (room > 0) freeUpTo = left - widthOf(0);
-      return { span, left, room, isAtEnd: left < start };
-    });
+      const [start, { length }] = [axisPercentAt(span.fromUnixMs, axis), span.text];
+      // The last name may begin before its span, so that it ends within the axis.
+      const left = Math.min(start, Math.max(0, 100 - widthOf(length), ...taken.map(({ right }) => right)));
+      const isAtEnd = left < start;
+      const fits =
+        !taken.some((other) => other.left <= left && left < other.right) &&
+        freeUpTo(left) - left >= widthOf(Math.min(MIN_LETTERS, length - 1));
+      if (fits) taken.push({ left, right: isAtEnd ? 100 : left + widthOf(Math.min(RESERVED_LETTERS, length) + 1) });
+      return { span, left, fits, isAtEnd };
+    })
+    .map(({ fits, ...name }) => ({ ...name, room: fits ? freeUpTo(name.left) - name.left : 0 }));
 }
 
 export function TimelineSpans({ spans, axis }: { spans: readonly TimelineSpan[]; axis: Period }) {

@@ -90,7 +90,7 @@ export const TimeBar = memo(function TimeBar(props: {
       <GoToTime
         label="Go to time"
         now={now}
-        onTime={(at) => goToQuery(periodQueryParams(periodChoiceAround(at, now()), Math.min(at, now())))}
+        onTime={(at) => goToQuery(periodQueryParams(periodChoiceAround(at, now()), at))}
       />
       {choice.kind === 'latest' ? (
         <Button size="sm" disabled={isLoading} onClick={move(fixedPeriodChoice)} data-testid="charts-pause">

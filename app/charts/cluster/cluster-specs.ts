@@ -21,13 +21,20 @@ export function chartOfMetric(metric: MetricName, members: readonly MembershipPe
   const lines = new Map<string, ChartLine>();
   for (const member of members) {
     const series = `${isOfHost ? member.hostId : member.nodeId}/${metric}`;
+    const former = lines.get(series);
     lines.set(series, {
       series,
       name: isOfHost ? member.hostName : member.name,
       colour: nodeColour(member.memberSlot),
       group: member.memberSlot,
       // A host on which a node was replaced has one line for both members.
-      joinedAtUnixMs: (lines.get(series) ?? member).joinedAtUnixMs,
+      joinedAtUnixMs: (former ?? member).joinedAtUnixMs,
+      ...(former && {
+        formerColours: [
+          ...(former.formerColours ?? []),
+          { colour: former.colour, untilUnixMs: member.joinedAtUnixMs ?? 0 },
+        ],
+      }),
       leftAtUnixMs: member.leftAtUnixMs,
       ...(sign && { idleWhile: `${member.nodeId}/${sign}` }),
     });

@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest';
 import { seriesValueAt, columnsToRows } from '../../live/rows.ts';
-import { themedChartLine } from '../chart-line.ts';
+import { nodeColour } from '../../ui/node-colour.ts';
+import { lineColourAt, themedChartLine } from '../chart-line.ts';
+import { colouredCurvesOf } from '../curves.ts';
+import { recorded } from '../recording-under-test.ts';
 import { chartsOfSeries } from './cluster-specs.ts';
 import { lagSpans, REACHED_SLOT_SERIES, withLagSeries } from './progress.ts';
 
@@ -76,13 +79,35 @@ it('takes a restore for no lag, and a silent node for no lag either', () => {
   ).toEqual(['10 b: no samples']);
 });
 
-it('draws a host once while it has two members', () => {
+it('draws a host once while it has two members, in the colour of the member at each time', () => {
   const members = [1, 4].map((memberSlot) => ({
     memberSlot,
     nodeId: `n-${memberSlot}`,
     name: '',
+    joinedAtUnixMs: memberSlot * 1000,
     hostId: 'h-1',
     hostName: 'db1',
   }));
   expect(chartsOfSeries(['h-1/cpuRatio'], members)).toMatchObject([{ title: 'Host CPU', lines: [{ name: 'db1' }] }]);
+  const hosts = chartsOfSeries(['h-1/cpuRatio'], members).flatMap((chart) => chart.lines);
+  expect(hosts.flatMap((line) => [2000, 5000, null].map((at) => lineColourAt(line, at)))).toEqual(
+    [1, 4, 4].map(nodeColour),
+  );
+  const curves = hosts.flatMap((line) =>
+    colouredCurvesOf(recorded({ 'h-1/cpuRatio': '111111' }), line, { bottom: 0, top: 1 }),
+  );
+  expect(curves.map(({ line, points }) => [line.colour, points[0]?.x, points.at(-1)?.x])).toEqual([
+    [nodeColour(1), 0, 600],
+    [nodeColour(4), 600, 1000],
+  ]);
+});
+
+it('names all nodes that are silent together', () => {
+  const columns = {
+    'a/decidedUpTo': '11.........11',
+    'b/decidedUpTo': '111........11',
+    'c/decidedUpTo': '1111111111111',
+  };
+  const spans = lagSpans(recorded(columns), [...lines, themedChartLine('c/decidedUpTo', 'c', 'dim')]);
+  expect(spans.map(({ text }) => text)).toEqual(['a, b: no samples']);
 });

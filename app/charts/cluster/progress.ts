@@ -1,5 +1,6 @@
 /** The progress of each node's log. Nodes are sampled at different times, which must not appear as a lag. */
 import { plural } from '../../../cluster-node/shared/contract/common/wording.ts';
+import type { Period } from '../../../electron/contract/period.ts';
 import type { Recording } from '../../live/recording.ts';
 import { seriesValueAt, groupIntoValuePeriods, type SampleRow, columnsToRows } from '../../live/rows.ts';
 import { type ChartLine, lineExistsAt } from '../chart-line.ts';
@@ -79,29 +80,43 @@ function lagText(slots: readonly number[]): string {
   return `${last > before ? 'at least ' : ''}${plural(last, 'slot')}`;
 }
 
-/** Names each lag, however small it is beside the log, and each time in which one node alone gave no samples. */
+/** Names each lag, however small it is beside the log, and each time in which only some nodes gave no samples. */
 export function lagSpans(recording: Recording, lines: readonly ChartLine[]): TimelineSpan[] {
   const { rows, fromUnixMs } = recording;
   const ofAll = findDataGaps(recording, (row) => lines.some(({ series }) => seriesValueAt(row, series) !== null));
-  return lines.flatMap((line) => {
-    const { series, name, colour } = line;
-    if (series === REACHED_SLOT_SERIES) return [];
+  const nodes = lines.filter(({ series }) => series !== REACHED_SLOT_SERIES);
+  const lags = nodes.flatMap(({ series, name, colour }) => {
     const key = lagSeriesKey(series);
     const lagAt = (row: SampleRow) => seriesValueAt(row, key) ?? 0;
     const known = rows.filter((row) => seriesValueAt(row, key) !== null);
-    const lags = groupIntoValuePeriods(known, (row) => lagAt(row) > 0)
+    return groupIntoValuePeriods(known, (row) => lagAt(row) > 0)
       .filter((period) => period.value && period.toUnixMs - period.fromUnixMs > SKEW_MS)
       .map((period) => {
         const slots = known.filter(({ t }) => t >= period.fromUnixMs && t <= period.toUnixMs).map(lagAt);
         return { ...period, colour, text: `${name}: ${lagText(slots)} behind` };
       });
-    const silences = findDataGaps(recording, (row) => seriesValueAt(row, series) !== null || !lineExistsAt(line, row))
+  });
+  const silences = nodes.flatMap((line) =>
+    findDataGaps(recording, (row) => seriesValueAt(row, line.series) !== null || !lineExistsAt(line, row))
       .filter((gap) => gap.fromUnixMs > Math.max(fromUnixMs, line.joinedAtUnixMs ?? 0))
       .filter(
         (gap) =>
           !ofAll.some((all) => all.fromUnixMs - gap.fromUnixMs <= SKEW_MS && gap.toUnixMs - all.toUnixMs <= SKEW_MS),
       )
-      .map((gap) => ({ ...gap, colour, text: `${name}: no samples` }));
-    return [...lags, ...silences];
+      .map((gap) => ({ ...gap, line })),
+  );
+  return [...lags, ...silenceSpans(silences)];
+}
+
+/** One span for each period in which the same nodes are silent. Spans of single nodes would hide each other. */
+function silenceSpans(silences: readonly (Period & { line: ChartLine })[]): TimelineSpan[] {
+  const edges = silences.flatMap(({ fromUnixMs, toUnixMs }) => [fromUnixMs, toUnixMs]).sort((a, b) => a - b);
+  return edges.flatMap((fromUnixMs, at) => {
+    const toUnixMs = edges[at + 1] ?? fromUnixMs;
+    const silent = silences.filter((one) => one.fromUnixMs <= fromUnixMs && toUnixMs <= one.toUnixMs);
+    if (silent[0] === undefined || toUnixMs - fromUnixMs <= SKEW_MS) return [];
+    const text = `${silent.map(({ line }) => line.name).join(', ')}: no samples`;
+    const colour = silent.length > 1 ? 'var(--color-dim)' : silent[0].line.colour;
+    return { fromUnixMs, toUnixMs, text, colour, priority: silent.length - 1 };
   });
 }

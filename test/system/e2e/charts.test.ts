@@ -84,6 +84,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
     const field = page.getByLabel('Go to time');
     for (const [text, cause] of [
       ['noon', 'not a time'],
+      ['2099-01-01', 'the history ends before that time'],
       ['-2 months', 'months and years differ'],
       ['14:00-14:05', 'looks like a period'],
     ] as const) {
