@@ -81,6 +81,7 @@ interface Props<Order, Shown, Result> extends Terms {
   /** The form. */
   readonly children?: ReactNode;
   readonly formButton?: DialogButton;
+  /** Not for a change that disturbs a cluster without any input: a repeated Enter would skip its preview. */
   readonly runsOnEnter?: boolean;
   /** The request built from the form. null: a field is missing or wrong. */
   readonly order: Order | null;
@@ -272,7 +273,7 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
         {sending.error === null && remedy}
         {shown !== undefined && !stop && preview?.render(shown)}
         {isPending && props.progress}
-        {terms.asksWhy && isPossible && !stop && <WhyField {...why} />}
+        {terms.asksWhy && isPossible && !stop && <WhyField form={formId} {...why} />}
       </div>
     </Dialog>
   );
@@ -342,7 +343,7 @@ function useConsent({ accept = [], confirm }: Terms, subject: string) {
   return { typed, fields, isGiven: boxes.every(isTicked) && (!confirm || typed === confirm.name) };
 }
 
-function WhyField(field: ReturnType<FormFields<unknown>['field']>) {
+function WhyField(field: ReturnType<FormFields<unknown>['field']> & { form: string }) {
   return (
     <TextField
       label="Reason (optional, saved in the audit log)"

@@ -52,5 +52,5 @@ export function persistedStore<T>(name: string, schema: z.ZodType<T>, otherwise:
   return { ...store, set };
 }
 
-/** Desktop notifications of incidents. Switching them on asks the browser or system for permission. */
-export const notificationsPreference = preference('notifications', ['off', 'on']);
+/** Desktop notifications of incidents. They also need a permission, which the desktop application always has. */
+export const notificationsPreference = preference('notifications', ['on', 'off']);

@@ -1,4 +1,4 @@
-/** Desktop notifications of incidents. They are off until the operator switches them on, which asks for permission. */
+/** Desktop notifications of incidents. In a browser they are off until the operator grants the permission. */
 
 import { desktopBridge } from '../../state/desktop.ts';
 import { notificationsPreference } from '../../state/preferences.ts';

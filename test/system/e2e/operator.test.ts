@@ -121,6 +121,11 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     held.resolve();
     await here.shown(detail, /Version 5\s[^]*theirs/);
 
+    const revision = page.getByLabel('At revision', { exact: true });
+    await revision.fill('abc');
+    await page.getByText('not a revision').waitFor();
+    await revision.clear();
+
     await put('motd', 'hello', 0);
     await here.at('key-prefix').fill('m');
     await here.shown(keys, /^motd\s+revision [\d,]+$/);

@@ -40,6 +40,7 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
       description={`${generations ? 'Synod downloads the replaced data from the hosts' : 'Synod downloads the backup from one node'} while the cluster keeps running.`}
       verb="Back up"
       asksWhy
+      runsOnEnter
       mayRun={!isThere || force}
       order={path === null || recipients === null ? null : { clusterId, path, force, recipients, ...content }}
       run={(order, { why }) => calls.backups.take.call({ ...order, why })}

@@ -1,5 +1,6 @@
 /** Selects which keys are shown: prefix, search, folder delimiter and revision. */
 import { Plus } from 'lucide-react';
+import { useState } from 'react';
 import { Button } from '../../../ui/button.tsx';
 import { CheckField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
@@ -9,11 +10,13 @@ import type { KeySearchInput } from './use-keys.ts';
 
 const EVERY_KEY = 'none';
 
+/** An empty field and 0 mean the latest revision, as in etcd. Revisions are displayed with commas. */
+const REVISION = /^\s*(\d,?){0,15}\s*$/;
+
 export function KeysBar(props: {
   prefix: string;
   search: KeySearchInput;
   delimiter: string | null;
-  revision: number | null;
   mayChange: boolean;
   onPrefix: (prefix: string) => void;
   onSearch: (search: KeySearchInput) => void;
@@ -22,6 +25,7 @@ export function KeysBar(props: {
   onNew: () => void;
 }) {
   const { search, onSearch } = props;
+  const [revision, setRevision] = useState('');
   return (
     <div className="flex items-start gap-3">
       <TextField
@@ -69,8 +73,12 @@ export function KeysBar(props: {
         placeholder="now"
         inputMode="numeric"
         className="w-24"
-        value={props.revision ?? ''}
-        onChange={({ target }) => props.onRevision(Number(target.value.replace(/\D/g, '').slice(0, 15)) || null)}
+        problem={REVISION.test(revision) ? null : 'not a revision'}
+        value={revision}
+        onChange={({ target: { value } }) => {
+          setRevision(value);
+          if (REVISION.test(value)) props.onRevision(Number(value.replaceAll(',', '')) || null);
+        }}
       />
       <Button needsEngine className="mt-[19px]" disabled={!props.mayChange} data-testid="key-new" onClick={props.onNew}>
         <Plus aria-hidden className="size-4" /> New key

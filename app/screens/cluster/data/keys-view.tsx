@@ -115,7 +115,7 @@ export function KeysView({ onShown, ...source }: DataSource & { onShown: (shown:
   return (
     <>
       <KeysBar
-        {...{ prefix, delimiter, revision }}
+        {...{ prefix, delimiter }}
         search={typedSearch}
         mayChange={isLatestRead(reading)}
         onPrefix={goTo}

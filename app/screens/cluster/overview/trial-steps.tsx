@@ -19,7 +19,10 @@ export function TrialSteps({ cluster: { clusterId } }: { cluster: ClusterView })
     >
       <h2 className="font-semibold">Try next</h2>
       <p>
-        Fail over under “Actions”, or{' '}
+        <a className="text-accent underline" href={formatRoute({ screen: 'cluster', clusterId, tab: 'access' })}>
+          Connect a client
+        </a>
+        , fail over under “Actions”, or{' '}
         <a className="text-accent underline" href={formatRoute({ screen: 'cluster', clusterId, tab: 'drills' })}>
           run a drill
         </a>

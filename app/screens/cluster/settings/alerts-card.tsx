@@ -51,9 +51,7 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
         </span>
       }
     >
-      {!hasReceivers && (
-        <p className="text-dim">Without a receiver, you are notified only while a console is running.</p>
-      )}
+      {!hasReceivers && <p className="text-dim">Without a receiver, only a running console reports problems.</p>}
       <ul>
         {alerts?.firing?.map(({ key, level, title, sinceUnixMs, isSilenced }) => (
           <li key={key} className={row}>
