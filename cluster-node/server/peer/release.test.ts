@@ -9,6 +9,11 @@ test.for([
   ['0.3.0', ['synod/5', 'synod/4', 'synod/3', 'synod/2'], 'logReports'],
   ['0.4.0', ['synod/6', 'synod/5', 'synod/4', 'synod/3', 'synod/2'], 'stamps'],
   ['0.5.0', ['synod/8', 'synod/7', 'synod/6', 'synod/5', 'synod/4', 'synod/3', 'synod/2'], 'certificateErrors'],
+  [
+    '0.6.0',
+    ['synod/9', 'synod/8', 'synod/7', 'synod/6', 'synod/5', 'synod/4', 'synod/3', 'synod/2'],
+    'requestedSnapshots',
+  ],
 ] as const)('agrees with a node of %s on the newest that it offers', ([, offered, release]) => {
   const alpnProtocol = releaseAlpnOptions.ALPNProtocols.find((own) => offered.some((one) => one === own));
   expect(negotiatedRelease({ alpnProtocol } as TLSSocket)).toBe(release);
