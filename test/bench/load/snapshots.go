@@ -12,7 +12,7 @@ import (
 
 const (
 	bulkBytes = 10_000
-	// AGREED_SLOT_INTERVAL of cluster-node/kv/snapshot-schedule.ts.
+	// HASH_CHECK_SLOT_INTERVAL of cluster-node/kv/snapshot-schedule.ts.
 	snapshotSlots = 1024
 	// The index of the follower that is killed.
 	absent = 2

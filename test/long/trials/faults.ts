@@ -1,5 +1,5 @@
 /**
- * `npm run test:long -- faults`: etcd's Go client (clients/endure.go) writes and watches on three nodes, while they are killed,
+ * `npm run test:long -- faults`: etcd's Go client (bench/load/endure.go) writes and watches on three nodes, while they are killed,
  * paused and replaced. It fails if an acknowledged write is lost or executed twice, or if a watcher misses, repeats or
  * reorders an event. Snapshots are frequent, so that nodes return by them too.
  *

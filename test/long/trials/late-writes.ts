@@ -1,5 +1,5 @@
 /**
- * `npm run test:long -- late-writes`: 16 of etcd's Go clients (clients/late.go) write through a node that is then isolated.
+ * `npm run test:long -- late-writes`: 16 of etcd's Go clients (bench/load/late.go) write through a node that is then isolated.
  * After its error, each client writes a newer value through another node. The partition heals, and a failover follows. The
  * trial fails if a watch sees a key return to an older value, or if an acknowledged write is lost.
  *

@@ -256,7 +256,7 @@ export const inspectionCalls = {
   /** Lists leases in the order of their grants. `text` must occur in the id or a key. `lease` selects one lease. */
   Leases: {
     request: window.extend({ lease: leaseIdSchema.nullable(), keysUpTo: count.max(500) }),
-    /** Nodes that lack `RevokeIfUnchanged` omit the generation. */
+    /** Nodes that lack the `RevokeUnchanged` call omit the generation. */
     answer: z.object({ revision: count, generation: count.optional(), total: count, leases: z.array(leaseSchema) }),
   },
   /**
