@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { CrashHistory } from './crash-history.ts';
-import { logExit } from './exit-log.ts';
+import { announceKill, logExit } from './exit-log.ts';
 import { recorderFolder } from './format.ts';
 
 test.each([
@@ -11,6 +11,9 @@ test.each([
   ['killed killed killed', 40, 3],
   ['killed killed killed', 1700, 3],
   ['killed killed killed', 1900, undefined],
+  ['requested requested requested', 40, undefined],
+  ['announced announced announced', 40, undefined],
+  ['killed requested killed announced killed', 40, 3],
   ['killed injected killed', 40, undefined],
   ['killed killed stopped killed', 40, undefined],
 ])('the exits "%s", %i s apart, are a crash loop of %s', async (exits, seconds, count) => {
@@ -21,6 +24,9 @@ test.each([
   let history: CrashHistory | undefined;
   for (const text of exits.split(' ')) {
     now += seconds * 1000;
+    if (text === 'announced') announceKill(join(dataDir, 'exits'));
+    if (text !== 'stopped')
+      logExit(join(dataDir, 'exits'), { atUnixMs: now, status: text === 'requested' ? text : 'KILL' });
     history = new CrashHistory({ dataDir, firstStartPath: join(dataDir, 'born.json') }, clock);
     await history.noteStart(
       { way: text === 'stopped' ? text : 'killed', text, agoMs: 200 },

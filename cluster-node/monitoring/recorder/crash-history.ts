@@ -38,7 +38,7 @@ export class CrashHistory {
 
   /**
    * Call this once the node serves. It counts the end of the last run that served, and the starts that crashed since.
-   * An orderly stop resets the count, and an injected fault leaves it as it is. Never rejects.
+   * An orderly stop resets the count, and an injected fault or an operator's kill leaves it as it is. Never rejects.
    */
   async noteStart(lastRun: NodeRunEnd | undefined, { wasInjected }: { readonly wasInjected: boolean }): Promise<void> {
     const exits = await readExits(this.#exitsPath);
@@ -86,7 +86,8 @@ function withNewCrashes(
     return [...(wasStopped ? [] : [...stored, { atUnixMs: ofServing.atUnixMs, text: 'crashed' }]), ...whileStarting];
   }
   if (lastRun === undefined) return stored;
-  return isCrash(lastRun) ? [...stored, { atUnixMs: now, text: lastRun.text }] : [];
+  if (!isCrash(lastRun)) return [];
+  return ofServing?.status === 'requested' ? stored : [...stored, { atUnixMs: now, text: lastRun.text }];
 }
 
 /**

@@ -2,7 +2,7 @@
  * The exits of a node since it last served, in a file beside its `born.json`. A process can be killed before it runs
  * any code, so its supervisor or its systemd unit writes this file. Each line has the Unix time in seconds and a status.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { closeSync, existsSync, fchmodSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { MAX_LOGGED_EXITS } from '../../shared/contract/host/host-layout.ts';
 import { replaceFileSync } from '../../storage/files.ts';
@@ -24,10 +24,29 @@ export function logExit(path: string, { atUnixMs, status }: LoggedExit): void {
   }
 }
 
+/**
+ * systemd logs every SIGKILL alike, so the agent announces its own. The agent may be root, so it only creates a new
+ * file, which follows no link. A node that serves has none. Never throws.
+ */
+export function announceKill(path: string): void {
+  try {
+    const file = openSync(path, 'wx');
+    try {
+      fchmodSync(file, 0o644);
+      writeSync(file, 'killing\n');
+    } finally {
+      closeSync(file);
+    }
+  } catch {
+    // The kill then counts as a crash.
+  }
+}
+
 /** Oldest first, without damaged lines. Empty if the file cannot be read. */
 export async function readExits(path: string): Promise<LoggedExit[]> {
   const text = await readFile(path, 'utf8').catch(() => '');
-  return [...text.matchAll(/^(\d+) (\w*)$/gm)].map(([, seconds, status = '']) => ({
+  const resolved = text.replace(/^killing\n(\d+) KILL$/m, '$1 requested');
+  return [...resolved.matchAll(/^(\d+) (\w*)$/gm)].map(([, seconds, status = '']) => ({
     atUnixMs: Number(seconds) * 1000,
     status,
   }));

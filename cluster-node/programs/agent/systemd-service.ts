@@ -3,10 +3,13 @@
  * finishes a request even if this agent dies.
  */
 
+import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { CallError } from '../../shared/contract/calls/admin.ts';
 import type { ServiceState } from '../../shared/contract/calls/sample.ts';
 import { formatDuration } from '../../shared/contract/common/wording.ts';
+import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
+import { announceKill } from '../../monitoring/recorder/exit-log.ts';
 import { logLineMessage } from '../supervisor/node-log.ts';
 import { identifyProcess, isAlive, type ProcessIdentity, signalProcess } from '../supervisor/process-identity.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
@@ -255,6 +258,7 @@ async function stopNode(folder: UnitFolder): Promise<ServiceState> {
 async function killNode(folder: UnitFolder): Promise<{ killedPid: number }> {
   const { mainPid } = await showUnit(folder, agentTimeoutsMs.answer);
   const node = mainPid === null ? null : identifyProcess(mainPid);
+  if (node) announceKill(join(dirname(folder.downtimePath), nodeLayout.exits));
   if (!node || !signalProcess(node, 'SIGKILL')) {
     throw failCall('notRunning', `node ${folder.nodeId} is not running`, 'start it first');
   }
