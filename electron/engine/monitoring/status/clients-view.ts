@@ -4,6 +4,7 @@ import { describeFault } from '../../../../cluster-node/shared/contract/faults/f
 import { probedPathsOf } from '../../../../cluster-node/shared/judgement/client-service.ts';
 import { clientHeadline, clientReason, runbookFor } from '../../../../cluster-node/shared/judgement/client-words.ts';
 import { servingNodes } from '../../../../cluster-node/shared/judgement/judge.ts';
+import { isVotingNode } from '../../../../cluster-node/shared/judgement/quorum.ts';
 import { isDueToDisks } from '../../../../cluster-node/shared/judgement/stalls.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 import { type ClusterStatus, memberNameLookup } from './cluster-status.ts';
@@ -22,10 +23,18 @@ export function clientsViewOf(status: ClusterStatus): ClientsView {
   };
 }
 
-/** For the history: a position in `clientStates`. Without a quorum, clients are not served either. null: unknown. */
-export function clientStateMetric(status: ClusterStatus): number | null {
-  const { quorum, clients } = healthVerdictOf(status).situation;
-  return quorum.hasQuorum === null ? null : clientStates.indexOf(quorum.hasQuorum ? clients.state : 'stopped');
+/**
+ * For the history: a position in `clientStates`. Without a quorum, clients are not served either. null: unknown.
+ * Each change of members starts a new ballot, and samples from both sides of it do not agree on a leader. So among
+ * connected voters, a missing leader counts only if it was also missing a second earlier.
+ */
+export function clientStateMetric(status: ClusterStatus, wasJustLed = false): number | null {
+  const { quorum, clients, nodes, voters } = healthVerdictOf(status).situation;
+  const connected = nodes.filter(
+    (node) => voters.includes(node.memberSlot) && isVotingNode(node) && node.report?.reachesQuorum,
+  );
+  const isLed = quorum.hasQuorum || (wasJustLed && connected.length >= quorum.size);
+  return quorum.hasQuorum === null ? null : clientStates.indexOf(isLed ? clients.state : 'stopped');
 }
 
 export function hasClientFault({ nodeId }: MemberStatus, { faults }: ClusterStatus): boolean {

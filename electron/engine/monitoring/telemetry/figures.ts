@@ -4,8 +4,9 @@ import type { NodeSample } from '../../../../cluster-node/shared/contract/calls/
 import { diskSubject, subjectKindOf } from '../../../contract/metrics.ts';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { clientStateMetric } from '../status/clients-view.ts';
-import { clusterStatusOf, isServing, writesPerSecondOf } from '../status/cluster-status.ts';
+import { type ClusterStatus, clusterStatusOf, isServing, writesPerSecondOf } from '../status/cluster-status.ts';
 import { type NodeObservation, type ObservedCluster } from '../status/observed-cluster.ts';
+import { healthVerdictOf } from '../status/verdict.ts';
 import type { HostObservation } from '../status/views.ts';
 import { clusterRatesOf } from './client-rates.ts';
 import type { ObservationStore } from './observations.ts';
@@ -25,12 +26,19 @@ export interface FleetObservations {
   readonly besides: (hostId: string) => Readonly<Record<string, number | null>>;
 }
 
-export function metricFrameOf(atUnixMs: number, state: FleetObservations): MetricFrame {
+/** `led`: the ids of the clusters in which a quorum followed a leader in the previous frame. It is updated. */
+export function metricFrameOf(atUnixMs: number, state: FleetObservations, led = new Set<string>()): MetricFrame {
   const frame = new MetricFrame(atUnixMs);
   for (const [hostId, observation] of state.hosts)
     if (atUnixMs - observation.observedAtUnixMs <= MAX_SAMPLE_AGE_MS)
       putHost(frame, { hostId, observation, besides: state.besides(hostId) });
-  for (const observed of state.observedClusters) putCluster(frame, observed, atUnixMs);
+  for (const observed of state.observedClusters) {
+    const status = clusterStatusOf(observed);
+    const { clusterId } = status.cluster;
+    putCluster(frame, status, { atUnixMs, wasJustLed: led.has(clusterId) });
+    if (healthVerdictOf(status).situation.quorum.hasQuorum) led.add(clusterId);
+    else led.delete(clusterId);
+  }
   return frame;
 }
 
@@ -65,21 +73,24 @@ function putHost(
     frame.put(diskSubject(hostId, disk.mountPoint), readSample(diskMetricSources, 'live', disk));
 }
 
-function putCluster(frame: MetricFrame, observed: ObservedCluster, atUnixMs: number): void {
-  const status = clusterStatusOf(observed);
+function putCluster(
+  frame: MetricFrame,
+  status: ClusterStatus,
+  { atUnixMs, wasJustLed }: { atUnixMs: number; wasJustLed: boolean },
+): void {
   for (const { observation, sample } of status.members) {
     if (sample && observation && atUnixMs - observation.observedAtUnixMs <= MAX_SAMPLE_AGE_MS)
       putNode(frame, sample, observation);
   }
   // A cluster that is being created has no outage.
   if (status.isNew && clientStates[clientStateMetric(status) ?? -1] !== 'served') return;
-  frame.put(observed.cluster.clusterId, {
+  frame.put(status.cluster.clusterId, {
     ...clusterRatesOf(
       status.members.flatMap(({ sample, observation }) => (sample ? [observation?.clientRates ?? null] : [])),
     ),
     writesPerSecond: writesPerSecondOf(status),
     leader: status.leader?.memberSlot ?? (isServing(status) === null ? null : 0),
     ballot: status.leader?.ballot ?? null,
-    clientService: clientStateMetric(status),
+    clientService: clientStateMetric(status, wasJustLed),
   });
 }

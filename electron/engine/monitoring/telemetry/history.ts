@@ -27,6 +27,7 @@ export class MetricHistory {
   /** Calls the listener after each recorded second. */
   readonly onSecond = this.#listeners.add;
   readonly #lateFrames: MetricFrame[] = [];
+  readonly #ledClusterIds = new Set<string>();
   #lateFilledAtUnixMs = 0;
   /** Counts the changes to past seconds in memory. */
   fills = 0;
@@ -39,7 +40,7 @@ export class MetricHistory {
 
   /** Records one second. `atUnixMs` is rounded down to a whole second. */
   record(atUnixMs: number, state: FleetObservations): void {
-    this.append(metricFrameOf(atUnixMs, state));
+    this.append(metricFrameOf(atUnixMs, state, this.#ledClusterIds));
     if (this.#lateFrames.length === 0 || Math.abs(atUnixMs - this.#lateFilledAtUnixMs) < LATE_FILL_MS) return;
     this.#lateFilledAtUnixMs = atUnixMs;
     // The store's status reports a file that cannot be written.

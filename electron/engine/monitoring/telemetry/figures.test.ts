@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import { clientStates } from '../../../../cluster-node/shared/contract/clients/client-service.ts';
+import { ballotOf } from '../../../../cluster-node/shared/contract/cluster/ballot.ts';
+import { clusterStatesIn } from '../recordings/frames.ts';
+import { NOW, observedExample } from '../status/observed-under-test.ts';
+import { metricFrameOf } from './figures.ts';
+
+const electing = { sample: { believedLeader: 0 } };
+const cutOff = { sample: { believedLeader: 0, quorumConnected: false } };
+
+test.each([
+  ['are sampled on both sides of a new ballot', { 1: { sample: { leaderBallot: ballotOf(8, 1) } } }, 'served'],
+  ['are sampled during an election', { 1: electing, 2: electing }, 'served'],
+  ['are cut off', { 1: cutOff, 2: cutOff }, 'stopped'],
+])('the availability in the first and the next second in which two voters %s', (_, changed, first) => {
+  const led = new Set<string>();
+  const states = [{}, changed, changed].map((change) => {
+    const observedClusters = [observedExample({ voters: 2, change })];
+    const frame = metricFrameOf(NOW, { observedClusters, hosts: new Map(), besides: () => ({}) }, led);
+    return clientStates[clusterStatesIn(frame).clientService ?? -1];
+  });
+  expect(states).toEqual(['served', first, 'stopped']);
+});
