@@ -1,12 +1,14 @@
 import { implement } from '@orpc/server';
-import { causeCalls, type PostMortem } from '../../../contract/causes.ts';
+import { causeCalls, type IncidentExplanation, type IncidentFacts, type PostMortem } from '../../../contract/causes.ts';
 import { type CausesParts, gatherFacts } from './causes.ts';
-import { explainIncident } from './explain.ts';
 
 const os = implement(causeCalls);
 
 interface CauseCallParts extends CausesParts {
-  readonly postMortems: { get(incidentId: number, timeZone?: string): Promise<PostMortem | null> };
+  readonly postMortems: {
+    get(incidentId: number, timeZone?: string): Promise<PostMortem | null>;
+    explainPeriod(facts: IncidentFacts, timeZone?: string): IncidentExplanation;
+  };
 }
 
 /** `settled` resolves when the console's probes have a result. */
@@ -15,7 +17,7 @@ export function causeHandlers(parts: CauseCallParts, settled: (clusterId: string
     postMortem: os.postMortem.handler(({ input }) => parts.postMortems.get(input.incidentId, input.timeZone)),
     explain: os.explain.handler(async ({ input }) => {
       await settled(input.clusterId);
-      return explainIncident(await gatherFacts(parts, input), input.timeZone);
+      return parts.postMortems.explainPeriod(await gatherFacts(parts, input), input.timeZone);
     }),
   });
 }

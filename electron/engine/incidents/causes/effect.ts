@@ -37,7 +37,7 @@ const RECENT_WRITES_MS = 15_000;
 /** A shorter effect does not hide one that lasts three times as long. */
 const HICCUP_MS = 5000;
 /** Duration beyond this adds no weight, so that a lasting minor problem does not hide a short outage. */
-const WEIGHED_MS = 60_000;
+export const WEIGHED_MS = 60_000;
 
 /** `text` is a clause without the time. */
 export interface ClientEffect extends CauseEvidence {

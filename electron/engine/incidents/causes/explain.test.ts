@@ -73,7 +73,7 @@ test('the period of an incident is explained by that incident, not by something 
     incidents: [{ clusterId: facts.clusterId, beganAtUnixMs: at(46), endedAtUnixMs: null }],
   });
   expect(explainIncident(facts, 'UTC').sentence).toBe(
-    'Writes through node-3 stopped for 15 s from 14:02:45 until now: node-3 on db3 was stopped; node-1 was the leader.',
+    'Writes through node-3 stopped for 14 s from 14:02:46 until now: node-3 on db3 was stopped; node-1 was the leader.',
   );
   expect(named()).toEqual(['stopped 3', 'killed 2', 'killed 3', 'majorityGone']);
   expect(explainIncident({ ...facts, fromUnixMs: at(0) }, 'UTC').sentence).toMatch(

@@ -118,7 +118,7 @@ export function explainIncident(
       facts.samples.length === 0);
   const [troubled] = episodesOf(reasons, Number.POSITIVE_INFINITY);
   const { ruledOut, doubts } = consideredCauses(facts, all, effect ?? troubled ?? matter);
-  const shown = effect && incident && isSameTime(effect, incident) ? { ...effect, ...toPeriod(incident) } : effect;
+  const shown = effect && alignedEffect(effect, incident ?? openIncidentIn(facts, effect));
   return {
     ...asked,
     verdict: isOpen ? 'unknown' : reasons.length + beside.length > 0 ? 'explained' : 'quiet',
@@ -185,9 +185,24 @@ function beyond(main: ClientEffect, lesser: readonly ClientEffect[]): ClientEffe
   return shown.slice(1);
 }
 
-const isSameTime = (a: Period, b: Period) =>
-  Math.max(Math.abs(a.fromUnixMs - b.fromUnixMs), Math.abs(a.toUnixMs - b.toUnixMs)) <=
-  Math.min(SAME_TIME_MS, periodMs(b) / 2);
+/** The time so far of the open incident that the period was chosen for. */
+function openIncidentIn({ incidents = [], clusterId, focus }: IndexedFacts, { toUnixMs }: Period): Period | undefined {
+  const open = incidents.find((one) => one.clusterId === clusterId && one.endedAtUnixMs === null);
+  return open && focus ? { fromUnixMs: open.beganAtUnixMs, toUnixMs } : undefined;
+}
+
+/** An effect that starts or ends with its incident takes that time from it, so that the time is the same everywhere. */
+function alignedEffect(effect: ClientEffect, incident: Period | undefined): ClientEffect {
+  if (incident === undefined) return effect;
+  const aligned = (period: Period): Period => {
+    const toleranceMs = Math.min(SAME_TIME_MS, periodMs(incident) / 2);
+    const edge = (key: keyof Period) => (Math.abs(period[key] - incident[key]) <= toleranceMs ? incident : period)[key];
+    const moved = { fromUnixMs: edge('fromUnixMs'), toUnixMs: edge('toUnixMs') };
+    // A brief effect at one end of a long incident keeps its own length.
+    return periodMs(period) > 2 * toleranceMs || periodContains(moved, incident) ? moved : toPeriod(period);
+  };
+  return { ...effect, ...aligned(effect), ...(effect.impact && { impact: aligned(effect.impact) }) };
+}
 
 /** A fault explains whatever its consequences would. If it lasts throughout, a brief cause explains nothing. */
 function withFaults(all: readonly NamedCause[], matter: Period, couldExplain: (one: NamedCause) => boolean) {

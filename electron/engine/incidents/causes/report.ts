@@ -127,7 +127,7 @@ const count = (value: number) => value.toLocaleString('en-US', { maximumFraction
 function figuresOf(
   facts: IndexedFacts,
   period: Period,
-  { effect, otherEffects, reasons, shifts }: Findings,
+  { effect, otherEffects, reasons, shifts, incident }: Findings,
 ): IncidentReport['figures'] {
   // A request fails or ends some time after it was sent.
   const wide = widenPeriod(period, SAMPLE_SKEW_MS);
@@ -152,7 +152,9 @@ function figuresOf(
   const subject = otherEffects.length > 0 ? 'Main effect' : 'Effect';
   const label = samples.some(isAffected) ? 'Clients affected for' : `${subject} lasted`;
   const figures = [
-    outage && !effect?.impact ? outage : lasting(effect ? label : 'Duration', period),
+    outage && !effect?.impact
+      ? outage
+      : lasting(effect ? label : 'Duration', period, incident && describeExcess(period, incident)),
     ...failuresOf([...new Set([...samples, ...counted])], samplesWithin(facts, period), total(samples, failedCalls)),
     {
       label: 'Writes per second',
@@ -176,6 +178,15 @@ function figuresOf(
     value: figure.value.replace(/^(?=\d)/, 'about '),
   });
   return samples.some(isCoarseSample) ? figures.map(approximate) : figures;
+}
+
+/** Requests can fail before an incident is detected and after it has ended, so an effect can exceed its duration. */
+function describeExcess(effect: Period, incident: Period): string {
+  const sides = Object.entries({
+    before: Math.min(incident.fromUnixMs, effect.toUnixMs) - effect.fromUnixMs,
+    after: effect.toUnixMs - Math.max(incident.toUnixMs, effect.fromUnixMs),
+  }).flatMap(([side, ms]) => (ms > 0 ? `${lastedText(periodEndingAt(0, ms))} ${side}` : []));
+  return sides.length > 0 ? `including ${sides.join(' and ')} the incident` : '';
 }
 
 /** Samples at the edges also hold what went well before and after. They count only in a period too short for others. */

@@ -17,7 +17,7 @@ import { type IndexedFacts, isRecordUnread, type NodeFacts, type TimedSample, sa
 import { SAMPLE_SKEW_MS } from './sentence.ts';
 import { durationText, lastedText, nodeNamesOf } from './words.ts';
 
-const MAX_LINES = 10;
+export const MAX_TIMELINE_LINES = 10;
 const MAX_REASONS = 3;
 /** Lesser facts are added up to this many lines. */
 const FILLED_LINES = 7;
@@ -89,7 +89,7 @@ export function timelineOf(facts: IndexedFacts, course: IncidentCourse, otherLin
       .map((one) => line('cause', one.fromUnixMs, clauseOf(one))),
     ...elections,
     ...ends.slice(1),
-  ].slice(0, MAX_LINES - otherLines);
+  ].slice(0, MAX_TIMELINE_LINES - otherLines);
   const lesser = [...beforeIt(facts, whole), ...signsIn(facts, whole).map(afterCause)];
   return [...needed, ...lesser.slice(0, Math.max(0, FILLED_LINES - needed.length))].sort(
     (a, b) => a.atUnixMs - b.atUnixMs,

@@ -59,9 +59,15 @@ function clockIn(timeZone: string | undefined): (unixMs: number, withDate: boole
   return (unixMs, withDate) => (withDate ? dated : time).format(unixMs);
 }
 
-export function withLocalTimes(explanation: IncidentExplanation, timeZone: string | undefined): IncidentExplanation {
+/** `shownIn`: the period in which the reader sees the times. */
+export function withLocalTimes(
+  explanation: IncidentExplanation,
+  timeZone: string | undefined,
+  shownIn: Period = explanation,
+): IncidentExplanation {
   const clock = clockIn(timeZone);
-  const fill = (_: string, form: string, seconds: string) => clock(Number(seconds) * 1000, form === 'date');
+  const fill = (_: string, form: string, seconds: string) =>
+    clock(Number(seconds) * 1000, form === 'date' || periodMs(shownIn) > HALF_DAY_MS);
   return JSON.parse(
     JSON.stringify(explanation).replaceAll(/\{\{(date|time):(\d{1,11})\}\}/g, fill),
   ) as IncidentExplanation;

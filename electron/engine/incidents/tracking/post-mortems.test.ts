@@ -6,7 +6,8 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { postMortemSchema } from '../../../contract/causes.ts';
 import type { Incident } from '../../../contract/incidents.ts';
 import { FleetStore } from '../../state/store/store.ts';
-import { at, calmDown, facts, node, suffer } from '../causes/records-under-test.ts';
+import { explainIncident } from '../causes/explain.ts';
+import { at, calmDown, facts, hear, node, nothing, suffer } from '../causes/records-under-test.ts';
 import { type PostMortemParts, PostMortems } from './post-mortems.ts';
 
 let parts: PostMortemParts;
@@ -93,4 +94,79 @@ test('is deleted with its incident', async () => {
   incidents = [];
   await saver.saveDue();
   expect(count()).toBe(0);
+});
+
+function freezeMajority(times: Partial<Incident> = {}): void {
+  calmDown();
+  suffer([2], { hasQuorum: 0, writes: 0, decidedUpTo: 600 });
+  for (const slot of [1, 3]) {
+    hear(slot, nothing, [2]);
+    Object.assign(node(slot).samples[30]!, { spanMs: 10_000, longestPauseMs: 10_000, lateMs: 10_000 });
+    node(slot).samples.splice(21, 9);
+  }
+  incidents = [{ ...incidents[0]!, kind: 'writesStopped', isEndKnown: true, ...times }];
+}
+
+const removeNode3 = () => facts.nodes.pop();
+const frozenIn = ({ causes }: ReturnType<typeof explainIncident>) =>
+  causes.flatMap((one) => (one.cause === 'paused' ? one.nodeIds : []));
+
+test.each([
+  ['includes the removal of a node', 0, removeNode3],
+  ['starts within the incident', 25, removeNode3],
+  ['had a node that is now removed', 0, () => Object.assign(node(3), { samples: [], problem: 'It was removed.' })],
+  ['is a week without records', -7 * 86_400, loseRecords],
+])('answers for a period that %s', async (_, from, lose) => {
+  freezeMajority();
+  await saver.saveDue();
+  lose();
+  const explanation = saver.explainPeriod({ ...facts, fromUnixMs: at(from) }, 'UTC');
+  expect(explanation).toMatchObject({ verdict: 'explained', fromUnixMs: at(from) });
+  expect(explanation.report?.title).toBe('Writes stopped: node-1 and node-3 frozen');
+  expect(explanation.sentence).toContain(from < 0 ? 'from 1 Mar 2026, 14:02:21' : 'from 14:02:21');
+  expect(frozenIn(explanation)).toEqual(['n-00000001', 'n-00000003']);
+  expect(explanation.causes.map((one) => one.cause)).not.toContain('unheard');
+});
+
+test('is listed beside a worse problem of the period', async () => {
+  freezeMajority();
+  await saver.saveDue();
+  removeNode3();
+  for (const { samples } of facts.nodes)
+    for (const sample of samples.slice(-20)) Object.assign(sample, { hasQuorum: 0, writes: 0, decidedUpTo: 1200 });
+  incidents.unshift({ ...incidents[0]!, incidentId: 2, beganAtUnixMs: at(40), endedAtUnixMs: null });
+  const explanation = saver.explainPeriod({ ...facts, toUnixMs: at(60) });
+  expect(explanation.effect?.fromUnixMs).toBe(at(40));
+  expect(frozenIn(explanation)).toEqual(['n-00000001', 'n-00000003']);
+  expect(explanation.report?.timeline[0]?.text).toBe('Writes stopped: node-1 and node-3 frozen.');
+});
+
+test('leaves alone a period with complete records, another period and another cluster', async () => {
+  await saver.saveDue();
+  expect(saver.explainPeriod(facts)).toEqual(explainIncident(facts));
+  loseRecords();
+  for (const other of [
+    { ...facts, fromUnixMs: at(35) },
+    { ...facts, clusterId: 'c-00000002' },
+  ])
+    expect(saver.explainPeriod(other)).toEqual(explainIncident(other));
+});
+
+test.each([null, at(39)])(
+  'dates the start of an outage as its incident does, which ends at %s',
+  async (endedAtUnixMs) => {
+    freezeMajority({ beganAtUnixMs: at(22), endedAtUnixMs });
+    const { report } = (await saver.get(1))!.explanation;
+    expect(report?.timeline.find(({ kind }) => kind === 'effect')?.atUnixMs).toBe(at(22));
+  },
+);
+
+test('says why clients were affected for longer than the incident lasted', async () => {
+  freezeMajority();
+  for (const sample of node(2).samples.slice(21, 43)) sample.timedOutCalls = 5;
+  expect((await saver.get(1))?.explanation.report?.figures[0]).toEqual({
+    label: 'Clients affected for',
+    value: '21 s',
+    note: 'including 12 s after the incident',
+  });
 });

@@ -19,12 +19,14 @@ import {
   periodAround,
 } from '../../../contract/incidents.ts';
 import { splitSeriesKey } from '../../../contract/metrics.ts';
-import { periodContains, periodEndingAt, widenPeriod } from '../../../shared/periods.ts';
+import type { Period } from '../../../contract/period.ts';
+import { periodContains, periodEndingAt, periodsOverlap, widenPeriod } from '../../../shared/periods.ts';
 import { metricFramesOf } from '../../monitoring/recordings/frames.ts';
 import { rowLayoutOf } from '../../monitoring/telemetry/rings/row-layout.ts';
 import { explainIncident } from '../causes/explain.ts';
 import { ANY_TIME_ZONE, withLocalTimes } from '../causes/words.ts';
 import type { IncidentParts } from './period-activity.ts';
+import { periodOfIncident, withStoredFindings } from './pure/stored-findings.ts';
 
 const POST_MORTEM = 'postMortem';
 /** The evidence on which each post-mortem is based. These small documents are read at startup. */
@@ -43,6 +45,7 @@ const basisSchema = z.object({
   unreadHostIds: z.array(z.string()),
 });
 type Basis = z.infer<typeof basisSchema>;
+const withoutHistorySchema = postMortemSchema.pick({ explanation: true });
 
 /** A host that answers without its record is asked again this often. */
 const RETRY_MS = 300_000;
@@ -84,6 +87,26 @@ export class PostMortems {
       (this.#isDue(incident) ? await this.#renew(incident) : null) ??
       this.#parts.store.getDocument(POST_MORTEM, String(incidentId), postMortemSchema);
     return found && { ...found, explanation: withLocalTimes(found.explanation, timeZone) };
+  }
+
+  /** Explains any period. Stored post-mortems answer for the incidents that `facts` no longer explain as well. */
+  explainPeriod(facts: IncidentFacts, timeZone?: string): IncidentExplanation {
+    const fresh = explainIncident(facts, timeZone);
+    if (fresh.report === undefined) return fresh;
+    const incidents = this.#parts.incidents
+      .list()
+      .filter((one) => periodsOverlap(periodOfIncident(one), facts) && this.#clusterOf(one) === facts.clusterId);
+    const unexplained = fresh.verdict === 'unknown' ? fresh.effect : null;
+    const stored = incidents.flatMap((incident) => {
+      const basis = this.#bases.get(incident.incidentId);
+      if (basis === undefined || incident.endedAtUnixMs === null) return [];
+      if (!lacksRecords(facts, basis) && !(unexplained && periodsOverlap(unexplained, basis))) return [];
+      const found = this.#parts.store.getDocument(POST_MORTEM, String(incident.incidentId), withoutHistorySchema);
+      return found?.explanation.clusterId === facts.clusterId
+        ? { incident, explanation: withLocalTimes(found.explanation, timeZone, facts) }
+        : [];
+    });
+    return withStoredFindings(fresh, stored, incidents);
   }
 
   /** Stores what is missing or outdated, newest first. Never rejects. */
@@ -160,18 +183,12 @@ export class PostMortems {
     );
     const postMortem = { explanation, history: evidenceSeries(facts, explanation) };
     if (toUnixMs === null || this.#isClosed) return postMortem;
-    const near = widenPeriod({ fromUnixMs, toUnixMs }, INCIDENT_MARGIN_MS);
     const basis: Basis = {
       incidentId,
       fromUnixMs,
       toUnixMs,
       readAtUnixMs,
-      samples: Object.fromEntries(
-        facts.nodes.map(({ nodeId, samples }) => [
-          nodeId,
-          samples.filter(({ atUnixMs }) => periodContains(near, periodEndingAt(atUnixMs, 0))).length,
-        ]),
-      ),
+      samples: countSamples(facts, { fromUnixMs, toUnixMs }),
       unreadHostIds: facts.nodes.flatMap(({ problem, isRemoved, hostId }) =>
         problem === null || isRemoved ? [] : hostId,
       ),
@@ -192,6 +209,24 @@ export class PostMortems {
   #warn(err: unknown): void {
     if (!this.#isClosed) this.#parts.log.warn({ err }, 'a post-mortem could not be stored');
   }
+}
+
+function countSamples({ nodes }: IncidentFacts, incident: Period): Basis['samples'] {
+  const near = widenPeriod(incident, INCIDENT_MARGIN_MS);
+  return Object.fromEntries(
+    nodes.map(({ nodeId, samples }) => [
+      nodeId,
+      samples.filter(({ atUnixMs }) => periodContains(near, periodEndingAt(atUnixMs, 0))).length,
+    ]),
+  );
+}
+
+/** Whether a record that a post-mortem rests on is gone or coarser. A part of an incident always has fewer samples. */
+function lacksRecords(facts: IncidentFacts, basis: Basis): boolean {
+  const samples = countSamples(facts, basis);
+  return periodContains(facts, basis)
+    ? losesEvidence(basis, { ...basis, samples })
+    : Object.entries(basis.samples).some(([nodeId, count]) => count > 0 && !samples[nodeId]);
 }
 
 /** An incident whose times have changed a lot needs a new post-mortem, even one with less evidence. */
