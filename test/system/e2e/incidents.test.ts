@@ -201,7 +201,8 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     for (const name of ['Go to host-2', 'Explain this period', `Go to ${cluster.name}`]) await link(name).click();
     for (const name of ['Paxos log', 'Logs']) await openTab(page, name);
     await screen.at('journal-follow').waitFor(PATIENCE);
-    await link(/^Incidents( \d+ unread)?$/).click();
+    await openTab(page, 'Overview');
+    await link('Explain this period').click();
     await screen.button(/^Logs$/).click();
     await screen.shown(screen.at('journal-lines'), /node-\d/);
     expect(['from', 'to', 'at'].map(setting)).toEqual([from, to, at]);

@@ -258,7 +258,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     const file = `synod-e2e-${process.pid}.backup`;
     await walkTo(here, consoles.dist);
     await here.dialog.getByLabel('File').fill(file);
-    await here.at('work-run').click();
+    await here.dialog.getByLabel('Reason').press('Enter');
     await here.succeeds(here.dialog);
     await here.shown(here.at('verified'), /The backup is complete/);
     await here.closeDialog();
