@@ -1,10 +1,12 @@
 /** Since when the engine has called a cluster stopped or unknown. The alarm waits `LASTS_MS`, so that an election does not flash. */
+import { isOutage } from '../../cluster-node/shared/contract/common/conditions.ts';
 import type { FleetSnapshot } from '../../electron/contract/fleet.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import { useDerivedFromNow } from '../state/clock.ts';
 import { useEngineConnected } from '../state/connection.ts';
 import { createStore, useStore } from '../state/store.ts';
 import { fleetStore } from './fleet.ts';
+import { incidentsStore } from './incidents/incidents.ts';
 
 export interface Outage {
   readonly sinceUnixMs: number;
@@ -32,7 +34,13 @@ export function useOutage({ clusterId }: ClusterView): Outage | null {
   const reached = useEngineConnected();
   const outage = useStore(outages, (value) => value.get(clusterId) ?? null);
   const isLasting = useDerivedFromNow((now) => outage !== null && now - outage.sinceUnixMs >= LASTS_MS);
-  return reached && isLasting ? outage : null;
+  // Once the outage has an incident, all screens show that incident's start.
+  const began = useStore(
+    incidentsStore,
+    (all) =>
+      all.find((one) => one.clusterId === clusterId && isOutage(one) && one.endedAtUnixMs === null)?.beganAtUnixMs,
+  );
+  return reached && isLasting && outage ? { ...outage, sinceUnixMs: began ?? outage.sinceUnixMs } : null;
 }
 
 /** Returns `before` itself if nothing has changed. */
