@@ -1,5 +1,10 @@
 import { lazy, Suspense } from 'react';
-import { formatBytes, formatDuration, plural } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  formatBytes,
+  formatDuration,
+  plural,
+  upperFirst,
+} from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostHealth, HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { fleetStore } from '../../../live/fleet.ts';
@@ -86,7 +91,7 @@ function Findings({ health }: { health: HostHealthSummary | null }) {
         <li key={`${subject} ${text}`} className="flex gap-2">
           <FindingIcon level={level} className="mt-0.5" />
           <span className="min-w-0 [overflow-wrap:anywhere]">
-            <b className="font-semibold">{subject}</b> {text} <Prose className="text-dim" text={nextStep} />
+            <b className="font-semibold">{upperFirst(subject)}</b> {text} <Prose className="text-dim" text={nextStep} />
           </span>
         </li>
       ))}
@@ -101,7 +106,7 @@ function NotChecked({ health }: { health: HostHealthSummary | null }) {
       <ul data-testid="not-checked" className="surface px-3.5 py-2.5 [overflow-wrap:anywhere]">
         {health.unknowns.map(({ subject, why }) => (
           <li key={subject}>
-            {subject} <Prose className="text-dim" text={why} />
+            {upperFirst(subject)} <Prose className="text-dim" text={why} />
           </li>
         ))}
       </ul>
