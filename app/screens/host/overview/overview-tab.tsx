@@ -106,7 +106,7 @@ function NotChecked({ health }: { health: HostHealthSummary | null }) {
       <ul data-testid="not-checked" className="surface px-3.5 py-2.5 [overflow-wrap:anywhere]">
         {health.unknowns.map(({ subject, why }) => (
           <li key={subject}>
-            {upperFirst(subject)} <Prose className="text-dim" text={why} />
+            {subject} <Prose className="text-dim" text={why} />
           </li>
         ))}
       </ul>
