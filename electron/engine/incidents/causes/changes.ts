@@ -58,15 +58,29 @@ function stepsOf(period: Period, maxCount = STEPS.maxCount): Period[] {
   return Array.from({ length }, (_, at) => periodEndingAt(period.fromUnixMs + (at + 1) * stepMs, stepMs));
 }
 
+/** If little was recorded before the period, its first steps are used too, but preferably none of the effect. */
+function baselineSteps<Step extends Period>(earlier: Step[], steps: Step[], effect: Period | null): Step[] {
+  if (earlier.length >= STEPS.minBaseline) return earlier;
+  const leading = steps.slice(0, Math.ceil(steps.length / 4));
+  if (effect === null || !leading.some((step) => periodsOverlap(step, effect))) return leading;
+  const calm = [...earlier, ...leading].filter((step) => step.toUnixMs <= effect.fromUnixMs);
+  return calm.length > 0 ? calm : leading;
+}
+
 /** Finds the run of steps that lies furthest outside the middle half of the baseline. */
-function shiftOf(node: NodeFacts, signal: MetricSignal, period: Period): SignalShift | null {
+function shiftOf(
+  node: NodeFacts,
+  signal: MetricSignal,
+  period: Period,
+  effect: Period | null = null,
+): SignalShift | null {
   const measured = (whole: Period) =>
     stepsOf(whole).flatMap((step) => {
       const value = meanIn(node, signal, step);
       return value === null ? [] : { ...step, value };
     });
   const [earlier, steps] = [measured(periodEndingAt(period.fromUnixMs, BASELINE_MS)), measured(period)];
-  const baseline = earlier.length >= STEPS.minBaseline ? earlier : steps.slice(0, Math.ceil(steps.length / 4));
+  const baseline = baselineSteps(earlier, steps, effect);
   const level = (share: number) => quantile(baseline, ({ value }) => value, share) ?? 0;
   let best = { sum: 0, ...period };
   for (const direction of signal.role === 'workload' ? [1, -1] : [1]) {
@@ -94,7 +108,7 @@ export function findSignalShifts(facts: IndexedFacts, effect: Period | null): Si
   return metricSignals
     .flatMap((signal) => {
       const [first, ...rest] = facts.nodes
-        .flatMap((node) => shiftOf(node, signal, period) ?? [])
+        .flatMap((node) => shiftOf(node, signal, period, effect) ?? [])
         .sort((a, b) => b.score - a.score);
       if (first === undefined) return [];
       const similar = rest.filter(({ score }) => 2 * score >= first.score);

@@ -127,6 +127,13 @@ it('blames frozen nodes, and not the slight delay that was injected just before'
   expect(named('consequences')).toEqual([]);
 });
 
+it('does not make a freeze its own baseline when the record is only seconds older', () => {
+  for (const slot of [2, 3]) freeze(slot);
+  for (const slot of slots) node(slot).samples = node(slot).samples.filter(({ atUnixMs }) => atUnixMs > at(17));
+  const explanation = explainIncident({ ...facts, fromUnixMs: at(18), toUnixMs: at(40) });
+  expect(reportIn(explanation).changes?.[0]).toMatchObject({ signal: 'longestPauseMs' });
+});
+
 it('names two frozen nodes in one step and in one line of the timeline', () => {
   for (const slot of [2, 3]) freeze(slot);
   const explanation = explainIncident(facts);
