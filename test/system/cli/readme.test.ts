@@ -136,7 +136,7 @@ function atHand(command: string, hash: string): string {
   return command
     .replace('4f1c…', hash)
     .replace('--place system --data-dir /srv/data', '')
-    .replace('--out orders.keys', '--out orders.keys --passphrase-stdin < orders.passphrase');
+    .replace('orders.keys', 'orders.keys --passphrase-stdin < orders.passphrase');
 }
 
 function withHost(command: string, { host, name, lab }: { host: HostView; name: string; lab: string }): string {
