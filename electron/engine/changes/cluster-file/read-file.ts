@@ -84,14 +84,14 @@ function valueOf(node: Node | null, schema: Schema, path: YamlPath, reading: Rea
 }
 
 function entriesOf(node: YAMLMap<Node, Node | null>, schema: Schema, path: YamlPath, reading: Reading): unknown {
-  const { properties = {}, additionalProperties: any } = schema;
+  const { properties = {}, additionalProperties } = schema;
   const known = Object.keys(properties);
   const entries = new Map<string, unknown>();
   for (const { key, value } of node.items) {
     const name = matchKeyword(yamlSourceText(key), known) ?? yamlSourceText(key);
     const at = [...path, name];
     reading.offsets.set(idOf(at), key?.range?.[0] ?? node.range?.[0] ?? 0);
-    const form = known.includes(name) ? properties[name] : any;
+    const form = known.includes(name) ? properties[name] : additionalProperties;
     if (typeof form !== 'object') return reading.refuse(at, unknownKeywordMessage(name, known));
     if (entries.has(name)) return reading.refuse(at, `"${name}" is specified twice.`);
     entries.set(name, valueOf(value, form, at, reading));

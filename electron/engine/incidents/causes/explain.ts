@@ -1,5 +1,4 @@
 /** Evaluates every registered cause for a period, and combines the results into one explanation. */
-import { isCoarseSample } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   adviceOnDiagnosis,
@@ -24,13 +23,14 @@ import { isConsequence, showsFaultEffect } from './consequences.ts';
 import { beginsWithEffect, COVERED_RATIO, effectCoverageOf } from './coverage.ts';
 import { type ClientEffect, describeEffect, clientEffectsOf } from './effect.ts';
 import { hasNewTimeouts } from './experience.ts';
-import { eventsOf, type IndexedFacts, indexFacts, type NodeFacts, wasNodeDown } from './facts.ts';
+import { type IndexedFacts, indexFacts, type NodeFacts, wasNodeDown } from './facts.ts';
 import { causeDetailsOf } from './load-source.ts';
 import { mayLeadTo, notableCauses } from './notability.ts';
 import { causeRules } from './registry.ts';
 import { incidentReportOf } from './report.ts';
+import { consideredCauses } from './ruled-out.ts';
 import { causeClauseOf, SAMPLE_SKEW_MS, summarySentence, type ReportedCause } from './sentence.ts';
-import { isPartlyUnrecorded, missingRecords, futurePeriodNotes, whyEmpty } from './unknowns.ts';
+import { missingRecords, futurePeriodNotes, whyEmpty } from './unknowns.ts';
 
 const MAX_EVIDENCE = 12;
 const MAX_OTHER_EFFECTS = 2;
@@ -387,35 +387,4 @@ function withBurstsFolded(all: readonly NamedCause[], effect: Period | null): Na
       .map((proof) => ({ ...proof, text: `The buffers filled while ${burst.text}.` }));
     return { ...one, includesLoad: true, evidence: [...one.evidence, ...onset] };
   });
-}
-
-/**
- * Sorts the causes that were not found into those that a measurement rules out, and those that remain possible.
- * `period`: the time that matters.
- */
-function consideredCauses(facts: IndexedFacts, found: readonly NamedCause[], period: Period) {
-  const hasLostLines = facts.nodes.some((node) =>
-    eventsOf(node, 'recordLost').some((one) => one.atUnixMs >= period.fromUnixMs),
-  );
-  const ruledOut: IncidentExplanation['ruledOut'] = [];
-  if (hasLostLines || isPartlyUnrecorded(facts, period))
-    return { ruledOut, doubts: ['Causes are ruled out only if every node has a flight record for the period.'] };
-  const hasCoarseSamples = facts.samples.some((sample) => isCoarseSample(sample) && periodsOverlap(sample, period));
-  const open: { title: string; sign: string | null }[] = [];
-  for (const [cause, rule] of causeRules) {
-    if (found.some(({ name }) => name === cause) || rule.isFoundAsAnother?.(facts)) continue;
-    const sign = rule.sign?.(facts, cause) ?? null;
-    const text = sign !== null || (rule.needsFineSamples && hasCoarseSamples) ? null : rule.against(facts);
-    if (text === null) open.push({ title: `"${rule.title}"`, sign });
-    else ruledOut.push({ cause, title: rule.title, text });
-  }
-  const doubts = [...Map.groupBy(open, ({ sign }) => sign)]
-    .sort(([a], [b]) => Number(a === null) - Number(b === null))
-    .map(([sign, same]) => {
-      const titles = formatList(same.map(({ title }) => title));
-      return sign === null
-        ? `Not measured, and so not ruled out: ${titles}.`
-        : `${titles} cannot be excluded: ${sign}.`;
-    });
-  return { ruledOut, doubts };
 }

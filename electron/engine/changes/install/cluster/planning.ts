@@ -3,7 +3,7 @@
  * Plans are stored by hash, so that an operator can approve exactly one, and later differences can be named.
  */
 import type * as z from 'zod';
-import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { deferredHosts, inspectHostOrRefuse, unreachableHostAdvice } from './examine-hosts.ts';
 import type { NodeAddresses } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import {
   DEFAULT_ELECTION_TIMEOUT_MS,
@@ -15,17 +15,15 @@ import { describeDowngrade, downgradeTo } from '../../../../contract/downgrade.t
 import { nodeAddressesOf } from '../../../../contract/host-network.ts';
 import type { HostAddress } from '../../../../contract/model.ts';
 import { changedSettings, newClusterSettings } from '../../../../contract/settings.ts';
-import { lostHostAdvice } from '../../../hosts/registry/host-in-use.ts';
 import { isServing } from '../../../monitoring/status/cluster-status.ts';
 import { emptySiteWarning } from '../../../monitoring/status/leader-site.ts';
 import { plannedDomainTolerance, domainLossWarnings } from '../../../monitoring/status/survival.ts';
 import { unfinishedGeneration } from '../../../monitoring/status/unfinished-order.ts';
 import { certificateWarnings } from '../../../state/certificates/certificate-dates.ts';
 import { loadDuties } from '../../../state/certificates/duty-secrets.ts';
-import { FailureError, type FailureFacts, failureOf } from '../../../state/failures/failure.ts';
+import { FailureError } from '../../../state/failures/failure.ts';
 import {
   type Advice,
-  failureAsAdvice,
   joinAdvice,
   objectionFields,
   remediesOf,
@@ -43,7 +41,7 @@ import {
 import { awaitReports } from '../../runner/follow.ts';
 import type { ClusterContext } from '../host/context.ts';
 import type { DesiredHost } from '../host/desired-host.ts';
-import { type InspectedHost, inspectHost, sha256 } from '../host/inspect-host.ts';
+import { sha256 } from '../host/inspect-host.ts';
 import { plannedHost } from '../host/planned-host.ts';
 import { canonicalJson } from '../plan/canonical-json.ts';
 import { type PreliminaryPlan, planCluster } from '../plan/cluster-plan.ts';
@@ -61,7 +59,6 @@ import {
 import { mapHostsInParallel } from './all-hosts.ts';
 import { observeSettings, settingLossWarnings } from './new-settings.ts';
 import { plannedCas, signingRefusals } from './planned-cas.ts';
-import { hasStoppedWriting } from './some-hosts.ts';
 
 /** The request with its defaults filled in. */
 export type ParsedClusterRequest = z.output<typeof clusterRequestSchema>;
@@ -311,7 +308,7 @@ async function planOnHosts(
   }: { draft: ClusterDraft | null; desiredHosts: readonly DesiredHost[]; release?: string },
 ): Promise<ClusterPlan> {
   const inspected = await mapHostsInParallel(desiredHosts, (desired) =>
-    inspectHostsOrRefuse(parts, desired, draft === null),
+    inspectHostOrRefuse(parts, desired, draft === null),
   );
   const left = draft === null ? await deferredHosts(parts, inspected) : [];
   const refusalsOf = (isLeft: boolean) =>
@@ -377,47 +374,4 @@ export function planRecordOf(name: string, draft: ClusterDraft | null, hosts: re
 export function refusedPlan(plan: PreliminaryPlan, more: readonly Advice[]): ClusterPlan {
   const refusals = [...plan.refusals, ...more.map(adviceText)];
   return { ...plan, refusals, ...remediesOf([plan, ...more]), hash: null, hosts: [], changes: 0 };
-}
-
-/** Advice for a host that does not answer and may never return, if the cluster works without it. */
-function unreachableHostAdvice({ hosts, nodes }: ClusterContext, { cluster, member, host }: DesiredHost): Advice[] {
-  if (hosts.isReachable(host.hostId) || isServing(nodes.status(cluster.clusterId)) !== true) return [];
-  return [lostHostAdvice({ cluster: cluster.name, node: member.name, host: host.name })];
-}
-
-/**
- * Hosts that do not answer, if the cluster has lost its quorum and the others can restore it. Same rule as in
- * `checkHosts`.
- */
-async function deferredHosts(
-  { hosts, nodes }: ClusterContext,
-  inspected: readonly { desired: DesiredHost; found: InspectedHost | null }[],
-): Promise<DesiredHost[]> {
-  const away = inspected.flatMap(({ desired, found }) =>
-    found === null && !hosts.isReachable(desired.host.hostId) ? [desired] : [],
-  );
-  const [first] = away;
-  if (first === undefined || !isMajority(inspected.length - away.length, inspected.length)) return [];
-  return (await hasStoppedWriting(nodes, first.cluster.clusterId, new AbortController().signal)) ? away : [];
-}
-
-/** `isStale`: the host's facts are not recent. */
-async function inspectHostsOrRefuse(
-  parts: ClusterContext,
-  desired: DesiredHost,
-  isStale: boolean,
-): Promise<{ desired: DesiredHost; found: InspectedHost | null; refusal: Advice | null }> {
-  const { hosts } = parts;
-  try {
-    const gathered = (isStale ? null : hosts.gathered(desired.host.hostId)) ?? undefined;
-    const found = await inspectHost(parts, desired, { gathered });
-    return { desired, found, refusal: found.obstacle && describeRefusal(desired.host.name, found.obstacle) };
-  } catch (error) {
-    return { desired, found: null, refusal: describeRefusal(desired.host.name, failureOf(error)) };
-  }
-}
-
-function describeRefusal(host: string, failure: FailureFacts): Advice {
-  const { message } = failure;
-  return failureAsAdvice({ ...failure, message: message.includes(host) ? message : `${host}: ${message}` });
 }

@@ -1,0 +1,56 @@
+/** Inspects the hosts for a plan, and decides how to treat those that do not answer. */
+import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
+import { lostHostAdvice } from '../../../hosts/registry/host-in-use.ts';
+import { isServing } from '../../../monitoring/status/cluster-status.ts';
+import { type FailureFacts, failureOf } from '../../../state/failures/failure.ts';
+import { type Advice, failureAsAdvice } from '../../../state/failures/pure/advice.ts';
+import type { ClusterContext } from '../host/context.ts';
+import type { DesiredHost } from '../host/desired-host.ts';
+import { type InspectedHost, inspectHost } from '../host/inspect-host.ts';
+import { hasStoppedWriting } from './some-hosts.ts';
+
+/** Advice for a host that does not answer and may never return, if the cluster works without it. */
+export function unreachableHostAdvice(
+  { hosts, nodes }: ClusterContext,
+  { cluster, member, host }: DesiredHost,
+): Advice[] {
+  if (hosts.isReachable(host.hostId) || isServing(nodes.status(cluster.clusterId)) !== true) return [];
+  return [lostHostAdvice({ cluster: cluster.name, node: member.name, host: host.name })];
+}
+
+/**
+ * Hosts that do not answer, if the cluster has lost its quorum and the others can restore it. Same rule as in
+ * `checkHosts`.
+ */
+export async function deferredHosts(
+  { hosts, nodes }: ClusterContext,
+  inspected: readonly { desired: DesiredHost; found: InspectedHost | null }[],
+): Promise<DesiredHost[]> {
+  const away = inspected.flatMap(({ desired, found }) =>
+    found === null && !hosts.isReachable(desired.host.hostId) ? [desired] : [],
+  );
+  const [first] = away;
+  if (first === undefined || !isMajority(inspected.length - away.length, inspected.length)) return [];
+  return (await hasStoppedWriting(nodes, first.cluster.clusterId, new AbortController().signal)) ? away : [];
+}
+
+/** `isStale`: the host's facts are not recent. */
+export async function inspectHostOrRefuse(
+  parts: ClusterContext,
+  desired: DesiredHost,
+  isStale: boolean,
+): Promise<{ desired: DesiredHost; found: InspectedHost | null; refusal: Advice | null }> {
+  const { hosts } = parts;
+  try {
+    const gathered = (isStale ? null : hosts.gathered(desired.host.hostId)) ?? undefined;
+    const found = await inspectHost(parts, desired, { gathered });
+    return { desired, found, refusal: found.obstacle && describeRefusal(desired.host.name, found.obstacle) };
+  } catch (error) {
+    return { desired, found: null, refusal: describeRefusal(desired.host.name, failureOf(error)) };
+  }
+}
+
+function describeRefusal(host: string, failure: FailureFacts): Advice {
+  const { message } = failure;
+  return failureAsAdvice({ ...failure, message: message.includes(host) ? message : `${host}: ${message}` });
+}
