@@ -129,6 +129,11 @@ it('blames frozen nodes, and not the slight delay that was injected just before'
 
 it('does not make a freeze its own baseline when the record is only seconds older', () => {
   for (const slot of [2, 3]) freeze(slot);
+  // A frozen node records one long sample when it resumes.
+  for (const { samples } of [node(2), node(3)]) {
+    Object.assign(samples[30] ?? {}, { spanMs: 11_000 });
+    samples.splice(20, 10);
+  }
   for (const slot of slots) node(slot).samples = node(slot).samples.filter(({ atUnixMs }) => atUnixMs > at(17));
   const explanation = explainIncident({ ...facts, fromUnixMs: at(18), toUnixMs: at(40) });
   expect(reportIn(explanation).changes?.[0]).toMatchObject({ signal: 'longestPauseMs' });
