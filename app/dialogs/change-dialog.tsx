@@ -343,7 +343,7 @@ function useConsent({ accept = [], confirm }: Terms, subject: string) {
   return { typed, fields, isGiven: boxes.every(isTicked) && (!confirm || typed === confirm.name) };
 }
 
-function WhyField(field: ReturnType<FormFields<unknown>['field']> & { form: string }) {
+function WhyField(field: ReturnType<FormFields<{ why: string }>['field']> & { form: string }) {
   return (
     <TextField
       label="Reason (optional, saved in the audit log)"
