@@ -43,11 +43,8 @@ interface ConnectionOptions {
   readonly signal: AbortSignal;
 }
 
-/** Whether the peer advises a node that starts at this position to fetch a snapshot. null: it did not answer. */
-export async function peerAdvisesSnapshot(
-  position: StartPosition,
-  options: ConnectionOptions,
-): Promise<boolean | null> {
+/** Whether the peer advises a node that starts at this position to fetch a snapshot. false if it does not answer. */
+export async function peerAdvisesSnapshot(position: StartPosition, options: ConnectionOptions): Promise<boolean> {
   const { socket, bodies, close } = connect(options);
   try {
     greet(await bodies.next(), options);
@@ -56,7 +53,7 @@ export async function peerAdvisesSnapshot(
     const answer = decodeSnapshotFrame(await bodies.next());
     return answer.kind === 'advice' && answer.shouldFetch;
   } catch {
-    return null;
+    return false;
   } finally {
     close();
   }

@@ -13,6 +13,7 @@ const RECORDS = 1000;
 const usual = {
   role: 'leader' as CoreStatus['role'],
   isConfirmed: true,
+  quorumConnected: true,
   release: OWN_RELEASE,
   voterSlot: SLOT - 100,
   sharedSlot: 200_000,
@@ -23,7 +24,7 @@ const usual = {
 
 /** Member 1, whose peer 2 is up to date and whose peer 3 lags. */
 function leader(changes: Partial<typeof usual> = {}) {
-  const { role, isConfirmed, release, voterSlot, sharedSlot, fileBytes, isAtRest, voterAgrees } = {
+  const { role, isConfirmed, quorumConnected, release, voterSlot, sharedSlot, fileBytes, isAtRest, voterAgrees } = {
     ...usual,
     ...changes,
   };
@@ -55,7 +56,7 @@ function leader(changes: Partial<typeof usual> = {}) {
       isConnected: () => true,
       sendCall: (to, call) => taken.push('snapshotAt' in call ? `${to} at ${call.snapshotAt}` : `report to ${to}`),
     },
-    status: () => ({ role, believedLeader: role === 'leader' ? 1 : 2, decidedUpTo: SLOT, peers }),
+    status: () => ({ role, believedLeader: role === 'leader' ? 1 : 2, decidedUpTo: SLOT, peers, quorumConnected }),
     isConfirmed: () => isConfirmed,
     nowMs: () => clock.nowMs,
     sleep: async (ms) => {
@@ -112,6 +113,7 @@ test.for<[string, number, Partial<typeof usual>, boolean]>([
   ['its log can still be compared', 65_536, {}, false],
   ['the log is cheaper', 65_537, { fileBytes: 500e6 }, false],
   ['it asks a follower', 65_537, { role: 'follower' }, false],
+  ['the leader has lost its quorum', 65_537, { quorumConnected: false }, false],
   ['it asks an unconfirmed leader', 65_537, { isConfirmed: false }, false],
 ])('whether a starting member skips its own state if %s', ([, missed, changes, isSkipped]) => {
   const position = { decidedUpTo: SLOT - missed, foundUpTo: RECORDS };

@@ -23,7 +23,7 @@ import type { StateManager } from './state-manager.ts';
 /** Receivers of all releases give up after 10 s of silence. */
 const MAX_WAIT_MS = 8000;
 /** A larger snapshot would not be ready in that time. */
-const MAX_BYTES = 768 * 1024 * 1024;
+const MAX_REQUESTED_SNAPSHOT_BYTES = 768 * 1024 * 1024;
 /** The other voters get twice the leader's time for writing, and this much more. */
 const COMPARISON_MS = 1000;
 /** A follower waits this long for the leader to name a slot. */
@@ -48,7 +48,7 @@ export interface SnapshotRequestsParts {
     isConnected(member: MemberSlot): boolean;
     sendCall(to: MemberSlot, call: MemberCall): void;
   };
-  readonly status: () => Pick<CoreStatus, 'role' | 'believedLeader' | 'decidedUpTo' | 'peers'>;
+  readonly status: () => Pick<CoreStatus, 'role' | 'believedLeader' | 'decidedUpTo' | 'peers' | 'quorumConnected'>;
   /** Whether a quorum has confirmed this node's log. */
   readonly isConfirmed: () => boolean;
   readonly nowMs: () => number;
@@ -105,7 +105,8 @@ export class SnapshotRequests {
     if (this.#parts.disks.hasLostRecords(member, foundUpTo)) return false;
     const fromSlot = decidedUpTo + 1;
     this.onLagging(member, fromSlot);
-    // While the logs can be compared, the member needs its state: it may hold the only copy of acknowledged writes.
+    // Logs are compared by the checksums of the last CHECKSUM_SLOTS_KEPT slots. Within that range the member must keep
+    // its state, because the comparison may show that it holds the only copy of acknowledged writes.
     if (this.#parts.state.machine.appliedUpTo - decidedUpTo <= CHECKSUM_SLOTS_KEPT) return false;
     return (this.#preparing !== null && this.#isWorthwhile(fromSlot)) || this.#sharedCost() < this.#logCost(fromSlot);
   }
@@ -165,7 +166,8 @@ export class SnapshotRequests {
   }
 
   #isLeading(): boolean {
-    return this.#parts.status().role === 'leader' && this.#parts.isConfirmed();
+    const { role, quorumConnected } = this.#parts.status();
+    return role === 'leader' && quorumConnected && this.#parts.isConfirmed();
   }
 
   #upToDateVoters(): MemberSlot[] {
@@ -182,7 +184,10 @@ export class SnapshotRequests {
   #isWorthwhile(fromSlot: Slot): boolean {
     const { snapshots, state } = this.#parts;
     const bytes = (snapshots.shared?.fileBytes ?? 0) + snapshots.grownBytes(state.machine);
-    return bytes <= MAX_BYTES && 2 * (bytes + FETCH_COST_BYTES) < Math.min(this.#logCost(fromSlot), this.#sharedCost());
+    return (
+      bytes <= MAX_REQUESTED_SNAPSHOT_BYTES &&
+      2 * (bytes + FETCH_COST_BYTES) < Math.min(this.#logCost(fromSlot), this.#sharedCost())
+    );
   }
 
   /** The cost of the shared snapshot and the log after it. */

@@ -1,11 +1,15 @@
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 import { firstConfiguration } from '../../shared/contract/cluster/configuration.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import { createHelloFrame } from '../peer/codec.ts';
+import { encodeSnapshotFrame, type SnapshotFrame } from '../peer/snapshot-frames.ts';
 import { openSnapshotStore, SnapshotStore } from '../../storage/snapshot-store.ts';
 import { Alarms } from '../events/alarms.ts';
 import { WorkMeter } from '../telemetry/work-meter.ts';
@@ -13,12 +17,12 @@ import { SnapshotManager } from './snapshots.ts';
 import { StateAudit } from './state-audit.ts';
 
 const self = { memberSlot: 1, nodeId: 'n-test0001', name: 'node-1', address: '127.0.0.1', peerPort: 1, clientPort: 2 };
+const clusterId = 'c-test0001';
+const rule = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };
 
-test('the newest snapshot that falls due during another is written next, and an extra one trims nothing', async () => {
+async function openSnapshots() {
   const dataDir = mkdtempSync(join(tmpdir(), 'synod-snapshots-'));
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
-  const clusterId = 'c-test0001';
-  const rule = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };
   const audit = new StateAudit(1);
   const done: string[] = [];
   const snapshots = new SnapshotManager({
@@ -36,6 +40,11 @@ test('the newest snapshot that falls due during another is written next, and an 
     waitForLog: () => Promise.resolve(),
     trim: (slot) => done.push(`trim ${slot}`),
   });
+  return { snapshots, audit, done, dataDir };
+}
+
+test('the newest snapshot that falls due during another is written next, and an extra one trims nothing', async () => {
+  const { snapshots, audit, done, dataDir } = await openSnapshots();
   const machine = new KeyValueMachine(rule);
   const takeAt = (slot: number, isRequested = false) =>
     new Promise((resolve) => {
@@ -86,4 +95,31 @@ test('the newest snapshot that falls due during another is written next, and an 
   expect([snapshots.shared?.slot, snapshots.isWriting]).toEqual([6144, false]);
   for (const member of [1, 2]) audit.note(member, { slot: 6200, digest: 'ab' }, [1, 2, 3]);
   expect(snapshots.shared?.slot).toBe(6200);
+});
+
+test('a third transfer is refused, but a request for advice is still answered', async () => {
+  const { snapshots } = await openSnapshots();
+  const prepared = Promise.withResolvers<void>();
+  let transfers = 0;
+  const prepare = () => {
+    transfers += 1;
+    return prepared.promise;
+  };
+  const server = createServer((socket) => void snapshots.serve('node-2', socket, { shouldFetch: () => true, prepare }));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  const ask = (frame: SnapshotFrame) => {
+    const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
+    socket.write(encodeSnapshotFrame(frame));
+    return buffer(socket);
+  };
+  const transfer = () => ask({ kind: 'request', minSlot: 1, maxSlot: null });
+
+  const waiting = [transfer(), transfer()];
+  await expect.poll(() => transfers).toBe(2);
+  expect(await transfer()).toHaveLength(0);
+  const advice = await ask({ kind: 'position', decidedUpTo: 1, foundUpTo: 1 });
+  expect(advice).toEqual(Buffer.from(encodeSnapshotFrame({ kind: 'advice', shouldFetch: true })));
+  prepared.resolve();
+  await Promise.all(waiting);
 });

@@ -34,7 +34,7 @@ import { snapshotSinkOf } from './snapshot-sink.ts';
 import type { StateAudit } from './state-audit.ts';
 import type { WaitForLog } from './wait-for-log.ts';
 
-const MAX_SERVED = 2;
+const MAX_SERVED_TRANSFERS = 2;
 const RETRY_MS = 3000;
 /** A starting node does not vote. After this long it starts from its own state, and then resumes the transfer. */
 const MAX_EARLY_FETCH_MS = 20_000;
@@ -121,7 +121,8 @@ export class SnapshotManager {
   #hurry = new AbortController();
   /** The machine's `storedBytes` at the newest snapshot. */
   #storedBytes = 0;
-  #served = 0;
+  /** The connections over which peers are fetching a snapshot. */
+  readonly #transfers = new Set<Socket>();
   #newest: SnapshotInfo | null = null;
 
   constructor(parts: SnapshotManagerParts) {
@@ -304,20 +305,20 @@ export class SnapshotManager {
     socket: Socket,
     { shouldFetch, prepare }: Pick<SnapshotSource, 'shouldFetch'> & { readonly prepare: () => Promise<void> },
   ): Promise<void> {
-    if (this.#served >= MAX_SERVED || this.#stop.signal.aborted) {
+    if (this.#stop.signal.aborted) {
       socket.destroy();
       return;
     }
-    this.#served += 1;
     const { store, logger } = this.#parts;
     const onEnd = (how: string) => logger.info({ peer: from, how }, 'a peer requested a snapshot');
+    // Only transfers are limited. A starting node gives up its transfer if its request for advice is refused.
     const open = async (maxSlot: Slot | null) => {
+      if (this.#transfers.size >= MAX_SERVED_TRANSFERS) throw new Error('too many transfers are in progress');
+      this.#transfers.add(socket);
       if (maxSlot === null) await prepare();
       return this.#openUndisputed(store, maxSlot);
     };
-    await serveSnapshot(socket, { open, shouldFetch }, onEnd).finally(() => {
-      this.#served -= 1;
-    });
+    await serveSnapshot(socket, { open, shouldFetch }, onEnd).finally(() => this.#transfers.delete(socket));
   }
 
   /** A node with damaged memory must not pass its state on before the other members have noticed. */
@@ -352,8 +353,8 @@ export class SnapshotManager {
   }
 
   /**
-   * Makes one attempt, of limited duration; null if it fails. If the peer hangs, the cluster may need this node's vote. The
-   * transfer cannot detect that, because it is silent while the snapshot is written, so the peer is also polled.
+   * Makes one attempt, of limited duration; null if it fails. The attempt ends when the peer stops repeating its advice,
+   * because the cluster needs this node's vote if the peer hangs or has lost its quorum.
    */
   async fetchAsAdvised(peer: MemberAddress, position: StartPosition): Promise<InstalledState | null> {
     const { hello, tls } = this.#parts;
@@ -361,7 +362,7 @@ export class SnapshotManager {
     const deadline = setTimeout(() => attempt.abort(), MAX_EARLY_FETCH_MS);
     const polling = setInterval(async () => {
       const signal = AbortSignal.timeout(ADVISER_POLL.timeoutMs);
-      if ((await peerAdvisesSnapshot(position, { peer, hello, tls, signal })) === null) attempt.abort();
+      if (!(await peerAdvisesSnapshot(position, { peer, hello, tls, signal }))) attempt.abort();
     }, ADVISER_POLL.everyMs);
     try {
       const wanted = { minSlot: position.decidedUpTo + 1, maxSlot: null, signal: attempt.signal };

@@ -5,6 +5,7 @@ import { encodeCommand } from '../../../cluster-node/kv/command.ts';
 import { loadConfig } from '../../../cluster-node/server/startup/load-config.ts';
 import { PutRequest } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { open } from '../../../cluster-node/storage/storage-under-test.ts';
+import { COMMIT_OF, releasedBundle } from '../../fixtures/released-bundle.ts';
 import { createTestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
 
@@ -41,13 +42,14 @@ function slotsLogged(node: TestNode, message: string): number[] {
   return [...node.log.matchAll(new RegExp(`"slot":(\\d+).*"msg":"${message}"`, 'g'))].map(([, slot]) => Number(slot));
 }
 
-async function startWithoutOneNode() {
+/** `bundle` is the program of the two nodes that start. */
+async function startWithoutOneNode(bundle?: string) {
   const cluster = await createTestCluster(3, { heartbeatMs: 100, electionTimeoutMs: 2000 });
   onTestFinished(() => cluster.close());
   const returning = cluster.node(3);
   const others = [cluster.node(1), cluster.node(2)];
   await Promise.all([writeLog(returning, SLOTS.returning), ...others.map((node) => writeLog(node, SLOTS.others))]);
-  for (const node of others) node.start();
+  for (const node of others) node.start(node.configPath, bundle);
   const leader = await cluster.leader(others, DEADLINE_MS);
   return { cluster, returning, others, leader };
 }
@@ -84,3 +86,17 @@ test('it skips its own state, and starts from a snapshot that a majority took fo
   const earlier = Array.from({ length: KEYS }, (_, at) => pairAt(SLOTS.others - at));
   expect(await cluster.missingWrites(returning, new Map([...earlier, ...writer.acknowledged]))).toEqual([]);
 });
+
+test.for(['the returning node', 'the others'])(
+  'it catches up when %s run 0.5.0',
+  { timeout: 240_000 },
+  async (released) => {
+    const bundle = releasedBundle(COMMIT_OF['0.5.0']);
+    const { cluster, returning } = await startWithoutOneNode(released === 'the others' ? bundle : undefined);
+    returning.start(returning.configPath, released === 'the others' ? undefined : bundle);
+    await cluster.level(cluster.nodes, DEADLINE_MS);
+    expect(returning.log).not.toContain('skipping the local state');
+    const earlier = Array.from({ length: KEYS }, (_, at) => pairAt(SLOTS.others - at));
+    expect(await cluster.missingWrites(returning, new Map(earlier))).toEqual([]);
+  },
+);
