@@ -3,14 +3,12 @@ import { prepareExpiryEvent } from '../api/conflicts.ts';
 import type { NodePort } from '../api/port.ts';
 import type { Ballot } from '../../shared/contract/cluster/ballot.ts';
 import type { LeaseCall } from '../../shared/contract/calls/member-call.ts';
+import { REPEAT_MS } from '../process/periodic-work.ts';
 import { LeaseClock } from './lease-clock.ts';
 
 const PROPOSAL_MS = 5000;
-const TELL_INTERVAL_MS = 1000;
-/** Well below the grace period of the shortest lease, which is a second. */
-const ANNOUNCE_OVERLOAD_INTERVAL_MS = 250;
 
-interface WardenParts {
+interface LeaseExpirerParts {
   /** The leader's ballot; 0 while the time of leases must not pass. */
   readonly ballot: () => Ballot;
   readonly leads: () => boolean;
@@ -20,13 +18,13 @@ interface WardenParts {
 export class LeaseExpirer {
   readonly clock = new LeaseClock();
   readonly #port: Pick<NodePort, 'machine' | 'meter' | 'propose'>;
-  readonly #parts: WardenParts;
+  readonly #parts: LeaseExpirerParts;
   #isProposing = false;
   #reportedAtMs = Number.NEGATIVE_INFINITY;
   #isOverloaded = false;
   #announcedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(port: Pick<NodePort, 'machine' | 'meter' | 'propose'>, parts: WardenParts) {
+  constructor(port: Pick<NodePort, 'machine' | 'meter' | 'propose'>, parts: LeaseExpirerParts) {
     this.#parts = parts;
     this.#port = port;
   }
@@ -47,11 +45,11 @@ export class LeaseExpirer {
     const { ballot, leads, tellPeers } = this.#parts;
     const { leases } = this.#port.machine;
     const ended = this.clock.poll(leases, ballot(), nowMs);
-    if (leases.size > 0 && nowMs - this.#reportedAtMs >= TELL_INTERVAL_MS) {
+    if (leases.size > 0 && nowMs - this.#reportedAtMs >= REPEAT_MS.leaseAges) {
       this.#reportedAtMs = nowMs;
       tellPeers({ leaseAges: this.clock.ages() });
     }
-    if (this.#isOverloaded && nowMs - this.#announcedAtMs >= ANNOUNCE_OVERLOAD_INTERVAL_MS) {
+    if (this.#isOverloaded && nowMs - this.#announcedAtMs >= REPEAT_MS.overloadNotice) {
       this.#isOverloaded = false;
       this.#announcedAtMs = nowMs;
       tellPeers({ leaseGrace: true });

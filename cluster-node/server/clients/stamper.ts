@@ -5,9 +5,9 @@ import type { MemberSlot } from '../../shared/contract/cluster/ballot.ts';
 import { supportsFeature } from '../../shared/contract/cluster/peer-release.ts';
 import { type AuthorText, NODE_AUTHOR } from '../../shared/contract/clients/stamp.ts';
 import type { StoredStamp } from '../../kv/stamps.ts';
+import { REPEAT_MS } from '../process/periodic-work.ts';
 import { MajorityClock } from './majority-clock.ts';
 
-const TELL_INTERVAL_MS = 5000;
 const PROPOSAL_MS = 5000;
 /** Times are set back if a majority's clocks have been this far behind the last stamp, for this long. */
 const WRONG = { byMs: 60_000, forMs: 600_000 };
@@ -99,7 +99,7 @@ export class RevisionStamper {
     for (const { memberSlot } of port.members) {
       const listens = port.isConnected(memberSlot) && supportsFeature(port.releaseOf(memberSlot), 'stamps');
       if (!listens || memberSlot === port.self.memberSlot) this.#reportedAtMs.delete(memberSlot);
-      else if (nowMs - (this.#reportedAtMs.get(memberSlot) ?? Number.NEGATIVE_INFINITY) >= TELL_INTERVAL_MS) {
+      else if (nowMs - (this.#reportedAtMs.get(memberSlot) ?? Number.NEGATIVE_INFINITY) >= REPEAT_MS.clock) {
         this.#reportedAtMs.set(memberSlot, nowMs);
         this.#parts.tell(memberSlot, this.#parts.nowUnixMs());
       }

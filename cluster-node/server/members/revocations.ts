@@ -10,9 +10,7 @@ import type { MemberCallFrame } from '../../shared/contract/calls/member-call.ts
 import { type RevokedCertificate, revokedCertificateSchema } from '../../shared/contract/cluster/trust.ts';
 import { jsonCodec, StateFile } from '../../storage/state-file.ts';
 import { REVOKED_FILE } from '../../storage/notes.ts';
-
-/** Frames may be lost while a connection stays up. */
-const TELL_AGAIN_MS = 5000;
+import { REPEAT_MS } from '../process/periodic-work.ts';
 
 /** Nodes of earlier releases ignore a call that they do not know. */
 const listSchema = z.object({ revoked: z.array(revokedCertificateSchema) });
@@ -47,7 +45,7 @@ export class CertificateRevocations {
   /** The frame, if all members are to get it now. `nowMs` is monotonic. */
   due(nowMs: number): MemberCallFrame | null {
     const count = this.#parts.certificates.revoked.length;
-    if (count === this.#reported.count && nowMs - this.#reported.atMs < TELL_AGAIN_MS) return null;
+    if (count === this.#reported.count && nowMs - this.#reported.atMs < REPEAT_MS.revocations) return null;
     this.#reported = { count, atMs: nowMs };
     return this.frame();
   }

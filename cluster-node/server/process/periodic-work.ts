@@ -44,6 +44,20 @@ const PERIODS_MS = {
   checkAddresses: 2000,
 } as const;
 
+/**
+ * How often an EVERY_TICK task repeats its message to a peer. These tasks keep their own deadlines, because they also
+ * send at once after a change.
+ */
+export const REPEAT_MS = {
+  /** Well below the grace period of the shortest lease, which is a second. */
+  overloadNotice: 250,
+  logReport: 500,
+  leaseAges: 1000,
+  clock: 5000,
+  /** Frames may be lost while a connection stays up. */
+  revocations: 5000,
+} as const;
+
 /** A task that is later than this share of its period starts a new period, so that two runs are never close together. */
 const MAX_LATE_RATIO = 1 / 4;
 

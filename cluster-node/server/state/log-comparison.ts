@@ -16,6 +16,7 @@ import {
 } from '../../shared/contract/cluster/configuration.ts';
 import type { LogChecksumReport } from '../../shared/contract/cluster/log-report.ts';
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
+import { REPEAT_MS } from '../process/periodic-work.ts';
 import type { LogChecksums } from './checksums.ts';
 import { ComparedPeer } from './compared-peer.ts';
 
@@ -27,7 +28,6 @@ import { ComparedPeer } from './compared-peer.ts';
  */
 export type LogAgreement = 'agreed' | 'unconfirmed' | 'inDoubt' | 'split' | 'odd';
 
-const REPORT_MS = 500;
 /** The other nodes take a side within a round trip, if they are there. */
 const DOUBT_MS = 3000;
 const FORGET_STRANGER_MS = 60_000;
@@ -186,7 +186,7 @@ export class LogComparison {
     if (this.standing !== 'agreed' || this.differences.length > 0) this.#judge();
     const isWaiting = this.standing === 'unconfirmed' || this.standing === 'inDoubt';
     // With this interval, a report is the first message after any silence that makes the peer compare again.
-    const everyMs = Math.min(REPORT_MS, electionTimeoutMs);
+    const everyMs = Math.min(REPEAT_MS.logReport, electionTimeoutMs);
     for (const peer of this.#peers.values()) {
       const asks = peer.isPresent && (isWaiting || !peer.isCompared);
       if (nowMs - peer.reportedAtMs >= (asks ? heartbeatMs : everyMs)) this.#report(peer, asks);
