@@ -96,6 +96,7 @@ export abstract class SimulatedRuntime {
 
   receive(from: MemberSlot, message: PeerMessage): void {
     this.give({ kind: 'message', from, message });
+    if (message.kind === 'heartbeat' && this.#core?.wantsTickWith(from, this.localMs)) this.give({ kind: 'tick' });
   }
 
   hintLink(member: MemberSlot, up: boolean): void {
