@@ -3,7 +3,7 @@ const forbid = (name, from, to, comment) => ({ name, severity: 'error', comment,
 const tests = '\\.test\\.tsx?$';
 /** Of the engine; computed from what is given, without input or output. */
 const pure =
-  '^electron/engine/((monitoring/status|changes/install/plan|.+/pure)/|incidents/causes/(?!causes[.]ts|cause-calls[.]ts))';
+  '^electron/engine/((monitoring/status|changes/install/plan|.+/pure)/|incidents/causes/(?!causes[.]ts))';
 
 /**
  * One order of the folders below `root`, from top to bottom, types included; above them all are the files that lie flat in `root` and put

@@ -30,10 +30,9 @@ import { inventoryHandlers, promptHandlers, terminalHandlers } from './hosts/rou
 import { type SshConfigEnvironment, realWorld } from './hosts/ssh/config/world.ts';
 import { Terminals } from './hosts/terminals/terminals.ts';
 import { bundleHandlers } from './incidents/bundles/bundle-calls.ts';
-import { causeHandlers } from './incidents/causes/cause-calls.ts';
 import { gatherFacts } from './incidents/causes/causes.ts';
 import { CrashMonitor } from './incidents/tracking/crash-monitor.ts';
-import { incidentHandlers } from './incidents/tracking/incident-calls.ts';
+import { causeHandlers, incidentHandlers } from './incidents/routes.ts';
 import { IncidentMonitor } from './incidents/tracking/incident-monitor.ts';
 import { IncidentStore } from './incidents/tracking/incident-store.ts';
 import { PostMortems } from './incidents/tracking/post-mortems.ts';

@@ -1,4 +1,5 @@
 /** Collects the contents of a bundle. A part that is unavailable is listed in `missing`, and the rest is collected. */
+import { type HistoryGapFiller } from '../../monitoring/recordings/gap-filler.ts';
 import { hostname } from 'node:os';
 import { isWildcard } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { nodeExitCodes } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
@@ -26,8 +27,8 @@ import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { gatherFacts } from '../causes/causes.ts';
 import { explainIncident } from '../causes/explain.ts';
 import { TRAILING_MARGIN_MS, BASELINE_PERIOD_MS } from '../causes/facts.ts';
-import { readPeriodActivity, MAX_SEARCHED_ACTIONS } from '../tracking/period-activity.ts';
-import type { IncidentCallParts } from '../tracking/incident-calls.ts';
+import { readPeriodActivity, MAX_SEARCHED_ACTIONS, type IncidentParts } from '../tracking/period-activity.ts';
+import type { IncidentMonitor } from '../tracking/incident-monitor.ts';
 import { periodJournal } from '../tracking/period-journal.ts';
 import { addressReplacer, machineNamesIn } from './pure/addresses.ts';
 import { withoutCertificateName, withoutClientNames } from './pure/client-names.ts';
@@ -43,7 +44,9 @@ const SECONDS_A_QUESTION = 540;
 const MAX_DETAILED_MS = 2 * 3_600_000;
 const COARSE_ROWS = 18;
 
-export interface BundleParts extends IncidentCallParts, Pick<ClusterContext, 'uploader' | 'seeds'> {
+export interface BundleParts extends IncidentParts, Pick<ClusterContext, 'uploader' | 'seeds'> {
+  readonly watch: IncidentMonitor;
+  readonly gaps: Pick<HistoryGapFiller, 'fill'>;
   readonly fleet: { snapshot(): FleetSnapshot };
 }
 

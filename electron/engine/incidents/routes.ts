@@ -1,26 +1,29 @@
+/** Routes the calls about incidents and their causes. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { implement } from '@orpc/server';
-import { toJsonDiffs } from '../../../contract/json-diff.ts';
-import { incidentCalls } from '../../../contract/incidents.ts';
-import type { HistoryGapFiller } from '../../monitoring/recordings/gap-filler.ts';
-import { readPeriodActivity, type IncidentParts } from './period-activity.ts';
-import type { IncidentMonitor } from './incident-monitor.ts';
-import { addNote, removeNote } from './notes.ts';
-import { periodJournal } from './period-journal.ts';
+import { causeCalls, type IncidentExplanation, type IncidentFacts, type PostMortem } from '../../contract/causes.ts';
+import { toJsonDiffs } from '../../contract/json-diff.ts';
+import { incidentCalls } from '../../contract/incidents.ts';
+import type { HistoryGapFiller } from '../monitoring/recordings/gap-filler.ts';
+import { type CausesParts, gatherFacts } from './causes/causes.ts';
+import { readPeriodActivity, type IncidentParts } from './tracking/period-activity.ts';
+import type { IncidentMonitor } from './tracking/incident-monitor.ts';
+import { addNote, removeNote } from './tracking/notes.ts';
+import { periodJournal } from './tracking/period-journal.ts';
 
-const os = implement(incidentCalls);
 /** A hung host must not delay the incidents that are already in the fleet file. */
 const FILL_PATIENCE_MS = 3000;
 /** A longer search continues in the background, and `unsearched` names what is left. */
 const SEARCH_PATIENCE_MS = 45_000;
 
-export interface IncidentCallParts extends IncidentParts {
+interface IncidentCallParts extends IncidentParts {
   readonly watch: IncidentMonitor;
   readonly gaps: Pick<HistoryGapFiller, 'fill'>;
 }
 
 export function incidentHandlers(parts: IncidentCallParts) {
   const { store, incidents, watch, gaps } = parts;
+  const os = implement(incidentCalls);
   return os.router({
     list: os.list.handler(async ({ input }) => {
       await Promise.race([watch.catchUp(input?.clusterId), pause(SEARCH_PATIENCE_MS, undefined, { ref: false })]);
@@ -42,6 +45,25 @@ export function incidentHandlers(parts: IncidentCallParts) {
     journal: os.journal.handler(({ input }) => {
       store.cluster(input.clusterId);
       return periodJournal(parts, input);
+    }),
+  });
+}
+
+interface CauseCallParts extends CausesParts {
+  readonly postMortems: {
+    get(incidentId: number, timeZone?: string): Promise<PostMortem | null>;
+    explainPeriod(facts: IncidentFacts, timeZone?: string): IncidentExplanation;
+  };
+}
+
+/** `settled` resolves when the console's probes have a result. */
+export function causeHandlers(parts: CauseCallParts, settled: (clusterId: string) => Promise<void>) {
+  const os = implement(causeCalls);
+  return os.router({
+    postMortem: os.postMortem.handler(({ input }) => parts.postMortems.get(input.incidentId, input.timeZone)),
+    explain: os.explain.handler(async ({ input }) => {
+      await settled(input.clusterId);
+      return parts.postMortems.explainPeriod(await gatherFacts(parts, input), input.timeZone);
     }),
   });
 }
