@@ -1,5 +1,10 @@
 /** Checks the system: processor, memory, rights and firewall. */
-import { pluralize, formatBytes, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import {
+  pluralize,
+  formatBytes,
+  formatBytesApart,
+  formatList,
+} from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { CheckItem } from '../../../../contract/checks.ts';
 import type { HostFacts } from '../../../../contract/host-facts.ts';
 import { failedCheck, passedCheck, unknownCheck, warningCheck } from '../../install/plan/check-item.ts';
@@ -56,13 +61,10 @@ function processorItem({ cpuCount }: HostFacts, { load1, virtual }: HostProbe): 
 function memoryItem({ memoryBytes }: HostFacts, { memoryAvailableBytes }: HostProbe): CheckItem {
   if (memoryAvailableBytes === null) return unknownCheck('memory', 'not reported', null);
   const of = memoryBytes === null ? '' : ` of ${formatBytes(memoryBytes)}`;
-  const found = `${formatBytes(memoryAvailableBytes)}${of} available`;
+  const [available, needed] = formatBytesApart(memoryAvailableBytes, NEEDED_MEMORY_BYTES);
+  const found = `${available}${of} available`;
   if (memoryAvailableBytes < NEEDED_MEMORY_BYTES)
-    return failedCheck(
-      'memory',
-      found,
-      `A node needs ${formatBytes(NEEDED_MEMORY_BYTES)}: free up memory, or use another host.`,
-    );
+    return failedCheck('memory', found, `A node needs ${needed}: free up memory, or use another host.`);
   if (memoryAvailableBytes < COMFORTABLE_MEMORY_BYTES)
     return warningCheck('memory', found, 'Enough only for a small data set: keys are kept in memory.');
   return passedCheck('memory', found);
