@@ -11,7 +11,7 @@ import { Worker } from 'node:worker_threads';
 import { reportViolation } from '../shared/basics/invariant.ts';
 
 /** Int32 cells of the shared control block. The write's duration follows them as a float64. */
-const cells = { asked: 0, answered: 1, memory: 2, length: 3, offset: 4, failed: 5, told: 6 } as const;
+const cells = { asked: 0, answered: 1, memory: 2, length: 3, offset: 4, failed: 5, sent: 6 } as const;
 const CONTROL_BYTES = 40;
 const TOOK_AT = 32;
 const KNOWN_MEMORIES = 16;
@@ -79,7 +79,7 @@ export class DiskThread {
   async write({ file, offset, bytes }: SyncedWrite, isAwaited = true): Promise<number> {
     if (this.#isWriting) reportViolation('the log has one write in flight', { offset });
     if (this.#file !== file) {
-      this.#tell({ kind: 'open', path: `${this.#folder}/${file}`, flags: this.#flags });
+      this.#send({ kind: 'open', path: `${this.#folder}/${file}`, flags: this.#flags });
       this.#file = file;
     }
     const control = this.#cells;
@@ -105,15 +105,15 @@ export class DiskThread {
   }
 
   async close(): Promise<void> {
-    this.#tell({ kind: 'close' });
+    this.#send({ kind: 'close' });
     Atomics.add(this.#cells, cells.asked, 1);
     Atomics.notify(this.#cells, cells.asked);
     await this.#ended;
   }
 
-  #tell(message: ThreadRequest): void {
+  #send(message: ThreadRequest): void {
     this.#worker.postMessage(message);
-    Atomics.add(this.#cells, cells.told, 1);
+    Atomics.add(this.#cells, cells.sent, 1);
   }
 
   async #ask(isAwaited: boolean): Promise<void> {
@@ -146,7 +146,7 @@ export class DiskThread {
     const id = this.#nextMemory;
     this.#nextMemory = (id + 1) % KNOWN_MEMORIES;
     this.#memories[id] = bytes.buffer;
-    this.#tell({ kind: 'memory', id, bytes: new Uint8Array(bytes.buffer) });
+    this.#send({ kind: 'memory', id, bytes: new Uint8Array(bytes.buffer) });
     return id;
   }
 
@@ -198,16 +198,16 @@ function threadMain(): void {
       done += written;
     }
   };
-  let heard = 0;
+  let receivedCount = 0;
   for (let seen = 0; ; ) {
     Atomics.wait(shared, cell.asked, seen);
     seen = Atomics.load(shared, cell.asked);
     shared[cell.failed] = 0;
     const startedMs = performance.now();
     try {
-      const message = Atomics.load(shared, cell.told);
-      if (message !== heard && !listen()) break;
-      heard = message;
+      const sentCount = Atomics.load(shared, cell.sent);
+      if (sentCount !== receivedCount && !listen()) break;
+      receivedCount = sentCount;
       write();
     } catch (error) {
       // An Error object loses its `code` when it is sent between threads.

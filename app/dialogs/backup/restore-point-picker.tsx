@@ -16,12 +16,12 @@ import { FolderRow } from './folder-view.tsx';
 import { AgeIdentityField, BackupLocationFields } from './place-fields.tsx';
 import { type RestorePointSource, OTHER_LOCATION, parseRestoreTarget } from './use-restore-point.ts';
 
-export type RestoreKind = 'backup' | 'moment';
+export type RestoreKind = 'backup' | 'pointInTime';
 
 export function RestoreKindSwitch({ value, onChange }: { value: RestoreKind; onChange: (kind: RestoreKind) => void }) {
   const options = [
     { value: 'backup', label: 'A backup' },
-    { value: 'moment', label: 'A point in time' },
+    { value: 'pointInTime', label: 'A point in time' },
   ] as const;
   return (
     <div>

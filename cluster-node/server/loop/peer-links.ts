@@ -158,7 +158,7 @@ export class PeerLinks {
   }
 
   sendCall(to: MemberSlot, call: MemberCall | MemberGossip): void {
-    if ((this.releaseOf(to) ?? 'first') !== 'first')
+    if (supportsFeature(this.releaseOf(to), 'administration'))
       this.transport.send(to, { kind: 'memberCall', json: JSON.stringify(call) });
   }
 
@@ -199,7 +199,7 @@ export class PeerLinks {
 
   #tellRevoked(members: readonly MemberSlot[], frame: MemberCallFrame | null): void {
     if (frame === null) return;
-    for (const to of members) if ((this.releaseOf(to) ?? 'first') !== 'first') this.transport.send(to, frame);
+    for (const to of members) if (supportsFeature(this.releaseOf(to), 'administration')) this.transport.send(to, frame);
   }
 
   /** Notes the member's release. Returns why it must be refused, or null. */

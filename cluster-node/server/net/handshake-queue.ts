@@ -10,7 +10,7 @@ import type { Socket } from 'node:net';
 export const HANDSHAKE_BATCH_SIZE = 8;
 /** Iterations of the event loop from one batch to the next. */
 export const HANDSHAKE_BATCH_INTERVAL = { usual: 4, whileAccepting: 64 };
-/** Queued connections are not authenticated, so they must not use up the limit on connections. */
+/** A longer queue is served at the usual pace, so that unauthenticated connections do not use up the connection limit. */
 export const MAX_QUEUED_HANDSHAKES = 512;
 /** A connection that has waited this long shows that the node is overloaded. */
 const OVERLOAD_MS = 250;

@@ -31,23 +31,27 @@ export function RestoreFileDialog(props: ClusterDialogProps & { file?: string; f
   const command = cluster.remedies?.find((remedy) => remedy.command)?.command;
   const unfinished = file === undefined && command?.kind === 'restore' ? command : null;
   const isRestorePoint = unfinished?.revision !== undefined;
-  const [kind, setKind] = useState<RestoreKind>(isRestorePoint ? 'moment' : first);
+  const [kind, setKind] = useState<RestoreKind>(isRestorePoint ? 'pointInTime' : first);
   const chosen = useBackupSource(isRestorePoint ? undefined : (file ?? unfinished?.file));
-  const restorePoint = useRestorePoint({ into: cluster, unfinished: unfinished?.revision, isShown: kind === 'moment' });
+  const restorePoint = useRestorePoint({
+    into: cluster,
+    unfinished: unfinished?.revision,
+    isShown: kind === 'pointInTime',
+  });
   const { picked } = chosen;
   const { path = null, name } =
-    kind === 'moment' ? (restorePoint.replayed ?? {}) : { path: chosen.path, name: picked?.from };
+    kind === 'pointInTime' ? (restorePoint.replayed ?? {}) : { path: chosen.path, name: picked?.from };
   const source = path === null ? null : ({ kind: 'backup', path, name } as const);
-  const isChosen = (kind === 'moment' ? restorePoint.replayed : picked) !== null;
+  const isChosen = (kind === 'pointInTime' ? restorePoint.replayed : picked) !== null;
   return (
     <RestoreDialog
       {...{ cluster, onClose, source }}
-      title={`Restore a ${kind === 'moment' ? 'point in time' : kind} into ${cluster.name}`}
+      title={`Restore a ${kind === 'pointInTime' ? 'point in time' : kind} into ${cluster.name}`}
       verb="Restore"
       renderRemedy={() => kind === 'backup' && <DecryptionKeyPrompt source={chosen} />}
     >
       {!isChosen && <RestoreKindSwitch value={kind} onChange={setKind} />}
-      {kind === 'moment' &&
+      {kind === 'pointInTime' &&
         (isChosen ? <SelectedRestorePoint source={restorePoint} /> : <RestorePointPicker source={restorePoint} />)}
       {kind === 'backup' && picked === null && (
         <>

@@ -24,8 +24,8 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
   const [raises, setRaises] = useState(true);
   const source = useBackupSource();
   const [kind, setKind] = useState<RestoreKind>('backup');
-  const restorePoint = useRestorePoint({ isShown: kind === 'moment' });
-  const path = kind === 'moment' ? (restorePoint.replayed?.path ?? null) : source.path;
+  const restorePoint = useRestorePoint({ isShown: kind === 'pointInTime' });
+  const path = kind === 'pointInTime' ? (restorePoint.replayed?.path ?? null) : source.path;
   const verified = useVerifiedBackup(path);
   const hosts = useHosts();
   const form = useClusterForm();
@@ -37,7 +37,7 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
       <Dialog
         {...frame}
         open
-        title={`Restore a ${kind === 'moment' ? 'point in time' : kind}`}
+        title={`Restore a ${kind === 'pointInTime' ? 'point in time' : kind}`}
         buttons={[
           { label: 'Cancel', onClick: onClose },
           {
@@ -53,7 +53,7 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
           <RestoreKindSwitch value={kind} onChange={setKind} />
           {kind === 'backup' && <BackupSourcePicker source={source} />}
           {kind === 'backup' && <BackupSourceProgress source={source} failure={verified.error} />}
-          {kind === 'moment' &&
+          {kind === 'pointInTime' &&
             (restorePoint.replayed ? (
               <SelectedRestorePoint source={restorePoint} />
             ) : (
@@ -85,8 +85,8 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
             <PlanView plan={plan} />
             <p className="text-dim">
               The plan creates the new cluster. Synod also copies the data from{' '}
-              {kind === 'moment' ? restorePoint.replayed?.name : source.picked?.from} to each host. If a host changes
-              before you click Restore, Synod adjusts the plan automatically.
+              {kind === 'pointInTime' ? restorePoint.replayed?.name : source.picked?.from} to each host. If a host
+              changes before you click Restore, Synod adjusts the plan automatically.
             </p>
           </>
         ),

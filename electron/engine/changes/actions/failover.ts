@@ -1,7 +1,7 @@
 /** Hands leadership over to a chosen node. */
 import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { healthOf } from '../../monitoring/status/cluster-health.ts';
-import { type ClusterStatus, leaderMember } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, leaderMember, memberById } from '../../monitoring/status/cluster-status.ts';
 import { availabilityAt, connectivityNow } from '../../monitoring/status/connectivity.ts';
 import { isInLeaderSite } from '../../monitoring/status/leader-site.ts';
 import { maintenanceOf } from '../../monitoring/status/maintenance.ts';
@@ -28,9 +28,9 @@ export const failoverAction: ActionKind<ActionOf<'failover'>> = {
       .filter(({ memberSlot }) => memberSlot !== status.leader?.memberSlot)
       .map(({ nodeId }) => ({ kind: 'failover', clusterId, target: nodeId }));
   },
-  already: ({ members, leader }, { target }) => {
-    const member = members.find((one) => one.nodeId === target);
-    return member && member.memberSlot === leader?.memberSlot ? `${member.name} is already the leader` : null;
+  already: (status, { target }) => {
+    const member = memberById(status, target);
+    return member === leaderMember(status) ? `${member.name} is already the leader` : null;
   },
   consequence: (status, action) =>
     draftForNode(status, action.target, (target) => {

@@ -1,5 +1,6 @@
 /** Stops a node gracefully. It stays stopped. */
 
+import { memberById } from '../../monitoring/status/cluster-status.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { awaitLeaderChange } from './next-leader.ts';
 import { markLeaderStopped, hostStepName, setServiceState, clusterStepName } from './node-service.ts';
@@ -7,8 +8,8 @@ import { nodeStopBehaviour } from './stops-node.ts';
 
 export const nodeStopAction: ActionKind<ActionOf<'nodeStop'>> = {
   alias: 'shutdown shut down halt pause',
-  already: ({ members }, { nodeId }) => {
-    const member = members.find((one) => one.nodeId === nodeId);
+  already: (status, { nodeId }) => {
+    const member = memberById(status, nodeId);
     return member?.service?.state === 'stopped' ? `${member.name} is already stopped` : null;
   },
   ...nodeStopBehaviour('nodeStop', {

@@ -29,8 +29,8 @@ export function refusedDraft(status: ClusterStatus, reason: string): Consequence
   return { refusals: [reason], warnings: [], runs: [], after: connectivityNow(status) };
 }
 
-export function memberNameOf({ members }: ClusterStatus, nodeId: string): string {
-  return members.find((member) => member.nodeId === nodeId)?.name ?? nodeId;
+export function memberNameOf(status: ClusterStatus, nodeId: string): string {
+  return memberById(status, nodeId)?.name ?? nodeId;
 }
 
 /** Nodes that were last observed in one of these conditions. */

@@ -2,7 +2,7 @@
 import { MAX_PAUSE_MS, DEFAULT_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { FaultTraits } from '../../monitoring/faults/pure/fault-state.ts';
-import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { type Advice } from '../../state/failures/pure/advice.ts';
@@ -27,8 +27,8 @@ export const pauseAction: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
     const running = connectivity.nodesInCondition(status, 'leader', 'follower', 'candidate', 'minority');
     return running.map(({ nodeId }) => ({ kind: 'pause', clusterId, nodeId, ttlMs: DEFAULT_PAUSE_MS }));
   },
-  already: ({ members }, { nodeId }) => {
-    const member = members.find((one) => one.nodeId === nodeId);
+  already: (status, { nodeId }) => {
+    const member = memberById(status, nodeId);
     return member?.pausedBy ? `${member.name} is already paused` : null;
   },
   consequence: (status, { nodeId, ttlMs }) =>

@@ -2,7 +2,7 @@
 
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';
-import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
+import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-status.ts';
 import { connectivityNow } from '../../monitoring/status/connectivity.ts';
 import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { type Advice, advice } from '../../state/failures/pure/advice.ts';
@@ -59,8 +59,8 @@ export const nodesStartAction: ActionKind<ActionOf<'nodesStart'>> = {
 };
 
 /** A running service with a `reason` still needs a start, for example because its supervisor is missing. */
-function runsAlready({ members }: ClusterStatus, nodeId: string): string | null {
-  const member = members.find((one) => one.nodeId === nodeId);
+function runsAlready(status: ClusterStatus, nodeId: string): string | null {
+  const member = memberById(status, nodeId);
   if (member?.service?.state !== 'running' || member.service.reason !== null) return null;
   return member.pausedBy === null ? `${member.name} is already running` : null;
 }

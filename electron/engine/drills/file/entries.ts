@@ -1,4 +1,5 @@
 /** Reads the entries of a YAML map. The error for an invalid entry gives its line and the allowed values. */
+import { HOUR_MS } from '../../../contract/period.ts';
 import { isMap, isScalar, isSeq, type Node, type Pair } from 'yaml';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { readPercent } from '../../../contract/quantities.ts';
@@ -12,8 +13,6 @@ import {
   parseLenientYaml,
 } from '../../state/yaml/lenient-yaml.ts';
 import { type DurationRange, parseDuration } from './duration.ts';
-
-export const HOUR_MS = 3_600_000;
 
 interface DrillText {
   lineOf(node: Node | null): number;

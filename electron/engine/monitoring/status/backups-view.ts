@@ -22,7 +22,7 @@ import {
   describeOffHostBackups,
   takesBackups,
 } from '../../../contract/scheduled-backups.ts';
-import { type ClusterStatus, hostNameOf } from './cluster-status.ts';
+import { type ClusterStatus, hostNameOf, leaderMember } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 import type { DesiredCluster } from './observed-cluster.ts';
 
@@ -60,9 +60,9 @@ function verificationsOf({ cluster, members }: ClusterStatus) {
     .flatMap(({ sample }) => sample?.backups?.verification ?? []);
 }
 
-function lossSince({ members, leader }: ClusterStatus, sinceUnixMs: number, archived: number | undefined) {
+function lossSince(status: ClusterStatus, sinceUnixMs: number, archived: number | undefined) {
   // Another node may be behind.
-  const now = members.find(({ memberSlot }) => memberSlot === leader?.memberSlot)?.sample?.revision;
+  const now = leaderMember(status)?.sample?.revision;
   const revisions = now === undefined || archived === undefined ? null : Math.max(0, now - archived);
   return { kind: 'since', sinceUnixMs, revisions } as const;
 }

@@ -137,8 +137,8 @@ export function leaderMember(status: Pick<ClusterStatus, 'members' | 'leader'>):
   return memberBySlot(status, status.leader?.memberSlot) ?? null;
 }
 
-export function memberNameLookup({ members }: ClusterStatus): (memberSlot: number) => string {
-  return (slot) => members.find(({ memberSlot }) => memberSlot === slot)?.name ?? `member ${slot}`;
+export function memberNameLookup(status: ClusterStatus): (memberSlot: number) => string {
+  return (slot) => memberBySlot(status, slot)?.name ?? `member ${slot}`;
 }
 
 function conditionOfService(service: ServiceState): NodeView['condition'] {

@@ -265,8 +265,8 @@ function quorumView(status: ClusterStatus): ClusterView['quorum'] {
 }
 
 function leaderView(status: ClusterStatus): ClusterView['leader'] {
-  const { leader, members, leaderSinceUnixMs } = status;
-  const node = members.find((member) => member.memberSlot === leader?.memberSlot);
+  const { leader, leaderSinceUnixMs } = status;
+  const node = leaderMember(status);
   if (!leader || !node) return null;
   return { ...leader, nodeId: node.nodeId, sinceUnixMs: leaderSinceUnixMs };
 }

@@ -1,4 +1,5 @@
 /** Restores the latest recovery point on this computer, judges the result, and deletes it. It reads only the destination. */
+import { leaderMember } from '../../../monitoring/status/cluster-status.ts';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { generationIdOf } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
@@ -100,12 +101,12 @@ async function withCurrentKeys(
 }
 
 export function clusterFactsOf({ nodes }: ScheduledBackupParts, cluster: StoredCluster): ClusterFacts {
-  const { members, leader } = nodes.status(cluster.clusterId);
-  const reports = members.flatMap(({ sample }) => sample?.backups ?? []);
+  const status = nodes.status(cluster.clusterId);
+  const reports = status.members.flatMap(({ sample }) => sample?.backups ?? []);
   const { backupEveryMs = 0, recordChanges } = (cluster.lastApplied ?? cluster).settings ?? {};
   return {
     generationId: generationIdOf(cluster),
-    revision: members.find(({ memberSlot }) => memberSlot === leader?.memberSlot)?.sample?.revision ?? null,
+    revision: leaderMember(status)?.sample?.revision ?? null,
     archived: reports.map(({ handling, log, sent, verification }) => ({
       isForked: verification?.problem?.kind === 'forked',
       destination: handling?.location ?? null,
