@@ -1,9 +1,9 @@
 /** Why a cluster behaved as it did in a period. All times are on the engine's clock. */
 import * as z from 'zod';
 import {
+  nodeRunEndSchema,
   recordedEventSchema,
   recordedSampleSchema,
-  nodeRunEndSchema,
 } from '../../cluster-node/shared/contract/calls/recording.ts';
 import { resourceShortageSchema } from '../../cluster-node/shared/contract/calls/sample.ts';
 import { probedPathSchema } from '../../cluster-node/shared/contract/clients/probes.ts';
@@ -12,7 +12,7 @@ import { capacitySettingsSchema } from '../../cluster-node/shared/contract/clust
 import { alarmSchema } from '../../cluster-node/shared/contract/common/alarms.ts';
 import { baseCall } from './call.ts';
 import { clusterKeysViewSchema } from './certificates.ts';
-import { faultPeriodSchema } from './history.ts';
+import { faultPeriodSchema, memberTenureSchema } from './history.ts';
 import { incidentSchema, unixMsSchema } from './incidents.ts';
 import { clusterIdSchema, hostIdSchema, nodeIdSchema } from './model.ts';
 import { remediesSchema } from './remedies.ts';
@@ -53,6 +53,7 @@ export const nodeRecordingSchema = z.object({
   isHostReachable: z.boolean().optional(),
   /** The node was a member in the period, and has left the cluster since. */
   isRemoved: z.boolean().optional(),
+  ...memberTenureSchema.shape,
   /** Why the record could not be read completely, and what to do. null: it was read. */
   problem: z.string().nullable(),
   remedies: remediesSchema,

@@ -95,7 +95,7 @@ export const prometheusUrlSchema = z
     message: 'specify the address without a user or password',
   });
 
-const memberTenureSchema = z.object({
+export const memberTenureSchema = z.object({
   /** Missing: the node was a member from the beginning. */
   joinedAtUnixMs: z.number().optional(),
   /** Missing: the node is still a member. */

@@ -4,29 +4,32 @@ import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/shared/contract/co
 import type { CauseEvidence } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import {
-  periodContains,
-  itemsDuring,
-  periodEndingAt,
+  clipPeriods,
   episodesOf,
-  uncoveredPeriods,
+  itemsDuring,
+  mergePeriods,
+  overlapMs,
+  periodContains,
+  periodEndingAt,
   periodMs,
   periodsOverlap,
-  toPeriod,
-  overlapMs,
   periodsWithOverlap,
+  toPeriod,
+  uncoveredPeriods,
   widenPeriod,
 } from '../../../shared/periods.ts';
-import { type ValueGetter, highest, anomalyThreshold, total, lowerQuartile } from '../../../shared/statistics.ts';
-import { type DetectedCause, type NamedCause, nodeSeries, effectWeights } from './cause.ts';
-import { failedCalls, sustainedEpisodes, risingEpisodes } from './experience.ts';
+import { anomalyThreshold, highest, lowerQuartile, total, type ValueGetter } from '../../../shared/statistics.ts';
+import { type DetectedCause, effectWeights, type NamedCause, nodeSeries } from './cause.ts';
+import { failedCalls, risingEpisodes, sustainedEpisodes } from './experience.ts';
 import {
   diskHangOf,
-  peerReportsAbout,
   type IndexedFacts,
   type NodeFacts,
-  type TimedSample,
+  peerReportsAbout,
   samplesIn,
+  type TimedSample,
 } from './facts.ts';
+import { membersDuring } from './tenure.ts';
 import { durationText, nodeNamesOf } from './words.ts';
 
 export const SLOW_COMMIT_MS = { atLeast: 50, atMost: 250 };
@@ -110,7 +113,7 @@ function stops(facts: IndexedFacts): ClientEffect[] {
   );
   const ofAll = stalls.filter(
     (stall) =>
-      hasMajorityRecords(facts) &&
+      hasMajorityRecords(facts, stall) &&
       isNoticeable(stall) &&
       decisionsIn(facts, stall).length === 0 &&
       !hadIdleMajority(facts, stall),
@@ -162,7 +165,8 @@ function stops(facts: IndexedFacts): ClientEffect[] {
 }
 
 /** If every writer waits for one follower, nothing is decided although the leader and a majority could commit. */
-function hadIdleMajority({ nodes }: IndexedFacts, stall: Period): boolean {
+function hadIdleMajority(facts: IndexedFacts, stall: Period): boolean {
+  const nodes = membersDuring(facts, stall);
   const inner = widenPeriod(stall, -MIN_STOP_MS / 2);
   const isReady = (sample: TimedSample) =>
     sample.hasQuorum &&
@@ -185,8 +189,10 @@ const freezesOf = (node: NodeFacts) =>
   node.samples.map(longestPauseIn).filter((pause) => periodMs(pause) >= MIN_STOP_MS && hadWriters(node, pause));
 
 /** Whether every quorum has a node whose record is known, or whose disk is known to hang. */
-export const hasMajorityRecords = ({ nodes }: IndexedFacts) =>
-  isMajority(nodes.filter((node) => node.problem === null || diskHangOf(node) !== null).length, nodes.length);
+export function hasMajorityRecords(facts: IndexedFacts, period: Period): boolean {
+  const nodes = membersDuring(facts, period);
+  return isMajority(nodes.filter((node) => node.problem === null || diskHangOf(node) !== null).length, nodes.length);
+}
 
 /** A decision between two stops does not end the outage, unless some write was acknowledged in time. */
 function untilServed({ nodes }: IndexedFacts, sorted: readonly Period[]): Period[] {
@@ -307,15 +313,30 @@ export function periodsWithoutMajority(facts: IndexedFacts): Period[] {
     ].filter((sync) => periodMs(sync) >= DISK_HANGS_AFTER_MS);
     const heard = episodesOf(node.reports.filter(({ heartbeats }) => heartbeats));
     const gone =
-      node.problem !== null && hasMajorityRecords(facts)
-        ? peerReportsAbout(node).filter((report) => itemsDuring(heard, report).length === 0)
+      node.problem !== null
+        ? peerReportsAbout(node).filter(
+            (report) => itemsDuring(heard, report).length === 0 && hasMajorityRecords(facts, report),
+          )
         : [];
     return episodesOf([...hangs, ...gone, ...absences, ...unable, ...pauses, ...full, ...lasting], 100);
   });
   // Learners and chosen quorum sizes can make the count wrong. Decisions prove that a quorum was there.
-  return periodsWithOverlap(Math.ceil(facts.nodes.length / 2), out)
+  return periodsWithHalfOut(facts, out)
     .flatMap((period) => betweenDecisions(facts, period))
     .filter(isNoticeable);
+}
+
+/** The number of members changes whenever a node joins or leaves. */
+function periodsWithHalfOut(facts: IndexedFacts, out: readonly Period[]): Period[] {
+  const changes = facts.nodes.flatMap(({ tenure }) => [tenure.fromUnixMs, tenure.toUnixMs]).filter(Number.isFinite);
+  const starts = [-Infinity, ...changes.sort((a, b) => a - b)];
+  return mergePeriods(
+    starts.flatMap((fromUnixMs, at) => {
+      const steady = { fromUnixMs, toUnixMs: starts[at + 1] ?? Infinity };
+      const members = facts.nodes.filter(({ tenure }) => periodContains(tenure, steady));
+      return clipPeriods(periodsWithOverlap(Math.ceil(members.length / 2), out), steady);
+    }),
+  );
 }
 
 /** One late decision must not hide the long stop around it. */
@@ -357,7 +378,8 @@ export function describeLeadership(facts: IndexedFacts, { leaders, reasons, isNa
   const [troubled = new Set<NodeFacts>()] = own
     .map((one) => new Set(own.flatMap((other) => (other === one || overlapMs(one, other) > 0 ? other.nodes : []))))
     .sort((a, b) => b.size - a.size);
-  if (own.some(({ nodes }) => nodes[0] === first) || troubled.size < facts.nodes.length / 2)
+  const members = membersDuring(facts, own[0] ?? facts);
+  if (own.some(({ nodes }) => nodes[0] === first) || troubled.size < members.length / 2)
     return `${first.name} was the leader`;
   return `${first.name} was the leader and had to wait, because it had no majority without ${nodeNamesOf([...troubled])}`;
 }

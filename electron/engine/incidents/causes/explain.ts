@@ -5,23 +5,23 @@ import {
   diagnose,
   underlyingSignOf,
 } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
-import type { IncidentExplanation, IncidentFacts, CauseFinding } from '../../../contract/causes.ts';
+import type { CauseFinding, IncidentExplanation, IncidentFacts } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import {
-  periodContains,
   episodesOf,
+  overlapMs,
+  periodContains,
   periodMs,
   periodsOverlap,
   toPeriod,
-  overlapMs,
   widenPeriod,
 } from '../../../shared/periods.ts';
 import { advice, asNextStep, joinAdvice, remediesOf } from '../../state/failures/pure/advice.ts';
 import type { NamedCause } from './cause.ts';
-import { unexplainedShift, findSignalShifts } from './changes.ts';
+import { findSignalShifts, unexplainedShift } from './changes.ts';
 import { isConsequence, showsFaultEffect } from './consequences.ts';
 import { beginsWithEffect, COVERED_RATIO, effectCoverageOf } from './coverage.ts';
-import { type ClientEffect, describeEffect, clientEffectsOf } from './effect.ts';
+import { type ClientEffect, clientEffectsOf, describeEffect } from './effect.ts';
 import { hasNewTimeouts } from './experience.ts';
 import { type IndexedFacts, indexFacts, type NodeFacts, wasNodeDown } from './facts.ts';
 import { causeDetailsOf } from './load-source.ts';
@@ -29,8 +29,9 @@ import { mayLeadTo, notableCauses } from './notability.ts';
 import { causeRules } from './registry.ts';
 import { incidentReportOf } from './report.ts';
 import { consideredCauses } from './ruled-out.ts';
-import { causeClauseOf, SAMPLE_SKEW_MS, summarySentence, type ReportedCause } from './sentence.ts';
-import { missingRecords, futurePeriodNotes, whyEmpty } from './unknowns.ts';
+import { causeClauseOf, type ReportedCause, SAMPLE_SKEW_MS, summarySentence } from './sentence.ts';
+import { membersDuring } from './tenure.ts';
+import { futurePeriodNotes, mayHideProblem, missingRecords, whyEmpty } from './unknowns.ts';
 
 const MAX_EVIDENCE = 12;
 const MAX_OTHER_EFFECTS = 2;
@@ -110,12 +111,7 @@ export function explainIncident(
   const consequences = found.filter((one) => guilty.some((fault) => isConsequence(one, fault)));
   const missing = missingRecords(facts);
   const isOpen =
-    reasons.length === 0 &&
-    (effect !== null ||
-      hasNewTimeouts(facts) ||
-      rival !== undefined ||
-      missing.length > 0 ||
-      facts.samples.length === 0);
+    reasons.length === 0 && (effect !== null || hasNewTimeouts(facts) || rival !== undefined || mayHideProblem(facts));
   const [troubled] = episodesOf(reasons, Number.POSITIVE_INFINITY);
   const { ruledOut, doubts } = consideredCauses(facts, all, effect ?? troubled ?? matter);
   const shown = effect && alignedEffect(effect, incident ?? openIncidentIn(facts, effect));
@@ -263,11 +259,8 @@ export function findAllCauses(facts: IndexedFacts): NamedCause[] {
 }
 
 /** The nodes without a readable record whose silence could be the cause: they took the majority, or it began with the effect. */
-function suspectsOf(
-  { nodes: all }: IndexedFacts,
-  found: readonly NamedCause[],
-  effect: ClientEffect | null,
-): NodeFacts[] {
+function suspectsOf(facts: IndexedFacts, found: readonly NamedCause[], effect: ClientEffect | null): NodeFacts[] {
+  const all = membersDuring(facts, effect ?? facts.asked);
   const silences = found.filter(
     ({ name, nodes }) => name === 'unheard' && nodes.some(({ problem }) => problem !== null),
   );

@@ -7,17 +7,18 @@ import type { IncidentFacts, NodeRecording } from '../../../contract/causes.ts';
 import { INCIDENT_MARGIN_MS } from '../../../contract/incidents.ts';
 import type { Period } from '../../../contract/period.ts';
 import {
-  periodContains,
-  itemsDuring,
-  periodEndingAt,
   episodesOf,
+  itemsDuring,
+  periodContains,
+  periodEndingAt,
   periodsOverlap,
   toPeriod,
   widenPeriod,
 } from '../../../shared/periods.ts';
-import { type ValueGetter, highest, lowest, median, total } from '../../../shared/statistics.ts';
-import { type NodeAbsence, nodeAbsencesOf, RECORD_LAG_MS, frozenPeriodOf } from './absences.ts';
-import { type TimeFormatter, createTimeFormatter } from './words.ts';
+import { highest, lowest, median, total, type ValueGetter } from '../../../shared/statistics.ts';
+import { frozenPeriodOf, type NodeAbsence, nodeAbsencesOf, RECORD_LAG_MS } from './absences.ts';
+import { tenureOf } from './tenure.ts';
+import { createTimeFormatter, type TimeFormatter } from './words.ts';
 
 /** A node reports these alarms once, and never reports their end. */
 const MOMENTARY: ReadonlySet<AlarmKind> = new Set(['logDamaged', 'peerMessage', 'stateDiffers']);
@@ -29,7 +30,9 @@ export type PeerReport = RecordedSample['peers'][number] & Period & { readonly b
 export interface NodeFacts extends Omit<NodeRecording, 'samples' | 'traffic'> {
   readonly traffic: readonly (ClientTraffic & Period)[];
   readonly samples: readonly TimedSample[];
-  /** What the other nodes measured of this one. */
+  /** When the node was a member. */
+  readonly tenure: Period;
+  /** What the other nodes measured of this one while it was a member. */
   readonly reports: readonly PeerReport[];
   readonly absences: readonly NodeAbsence[];
   /** null: the node is not frozen now. */
@@ -74,14 +77,17 @@ export function indexFacts(facts: IncidentFacts, timeZone: string | undefined): 
   const read = { fromUnixMs: facts.fromUnixMs - BASELINE_PERIOD_MS, toUnixMs: facts.toUnixMs + TRAILING_MARGIN_MS };
   const nodes = facts.nodes.map((node): NodeFacts => {
     const samples = node.samples.map((sample) => ({ ...sample, ...periodEndingAt(sample.atUnixMs, sample.spanMs) }));
-    const reports = facts.nodes.flatMap((other) => reportsOf(other, node.memberSlot));
+    const ofSlot = facts.nodes.flatMap((other) => reportsOf(other, node.memberSlot));
+    const tenure = tenureOf(node, ofSlot, facts.nodes);
+    const reports = ofSlot.filter((one) => one.toUnixMs > tenure.fromUnixMs && one.fromUnixMs < tenure.toUnixMs);
     const absences = nodeAbsencesOf(node);
     const alarms = alarmPeriodsOf(node, absences, read);
     const traffic = (node.traffic ?? []).map((window) => ({
       ...window,
       ...periodEndingAt(window.atUnixMs, window.spanMs),
     }));
-    return { ...node, samples, traffic, reports, absences, alarms, standstill: frozenPeriodOf(node, reports) };
+    const standstill = frozenPeriodOf(node, reports);
+    return { ...node, samples, traffic, tenure, reports, absences, alarms, standstill };
   });
   const samples = samplesIn({ nodes }, facts);
   const nowUnixMs = highest(nodes, ({ readAtUnixMs }) => readAtUnixMs) ?? facts.toUnixMs;

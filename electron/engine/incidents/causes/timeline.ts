@@ -2,9 +2,9 @@
 import type { IncidentReport } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import {
+  episodesOf,
   itemsDuring,
   periodEndingAt,
-  episodesOf,
   periodMs,
   periodsOverlap,
   widenPeriod,
@@ -12,9 +12,10 @@ import {
 import { capitalized } from '../../../shared/post-mortem.ts';
 import { highest } from '../../../shared/statistics.ts';
 import type { NamedCause } from './cause.ts';
-import { commitMs, type ClientEffect, mayHaveLastedLonger } from './effect.ts';
-import { type IndexedFacts, isRecordUnread, type NodeFacts, type TimedSample, samplesIn } from './facts.ts';
+import { type ClientEffect, commitMs, mayHaveLastedLonger } from './effect.ts';
+import { type IndexedFacts, isRecordUnread, type NodeFacts, samplesIn, type TimedSample } from './facts.ts';
 import { SAMPLE_SKEW_MS } from './sentence.ts';
+import { membersDuring } from './tenure.ts';
 import { durationText, lastedText, nodeNamesOf } from './words.ts';
 
 export const MAX_TIMELINE_LINES = 10;
@@ -134,7 +135,9 @@ function endOf(facts: IndexedFacts, one: NamedCause): Line[] {
 }
 
 function outcomeOf(facts: IndexedFacts, effect: ClientEffect | null, whole: Period): Line[] {
-  const scope = facts.nodes.some(({ problem }) => problem !== null) ? ' on the nodes with a flight record' : '';
+  const scope = membersDuring(facts, whole).some(({ problem }) => problem !== null)
+    ? ' on the nodes with a flight record'
+    : '';
   const served: Line[] = [];
   if (effect && isOver(facts, effect) && !(effect.impact && facts.goesOn(widenPeriod(effect, SAMPLE_SKEW_MS)))) {
     const { toUnixMs } = whole.toUnixMs - effect.toUnixMs <= SAMPLE_SKEW_MS ? whole : effect;
@@ -144,7 +147,7 @@ function outcomeOf(facts: IndexedFacts, effect: ClientEffect | null, whole: Peri
   if (!isOver(facts, whole)) return [...served, line('event', Math.min(whole.toUnixMs, facts.nowUnixMs), unresolved)];
   const last = periodEndingAt(whole.toUnixMs, SAMPLE_SKEW_MS);
   const head = highest(samplesIn(facts, last), ({ decidedUpTo }) => decidedUpTo) ?? 0;
-  const caughtUp = facts.nodes.map(({ samples }) =>
+  const caughtUp = membersDuring(facts, last).map(({ samples }) =>
     samples.find(
       (one) => one.toUnixMs >= whole.toUnixMs && one.hasQuorum && one.believedLeader && (one.decidedUpTo ?? 0) >= head,
     ),
@@ -187,8 +190,8 @@ function beforeIt(facts: IndexedFacts, { fromUnixMs }: Period): Line[] {
   const working = samplesInOrder(facts, periodEndingAt(atUnixMs, SAMPLE_SKEW_MS)).filter(({ hasQuorum }) => hasQuorum);
   const leader = working.map((sample) => leaderIn(facts, sample)).findLast(Boolean);
   const count = new Set(working.map(({ node }) => node)).size;
-  const nodes =
-    facts.nodes.length === 1 ? '' : `, and ${count} of ${facts.nodes.length} nodes were recorded as working`;
+  const members = membersDuring(facts, periodEndingAt(atUnixMs, 0)).length;
+  const nodes = members === 1 ? '' : `, and ${count} of ${members} nodes were recorded as working`;
   return leader ? [line('event', atUnixMs, `before: ${leader.name} was the leader${nodes}`)] : [];
 }
 

@@ -1,13 +1,12 @@
 /** What the records do not cover. */
 import { pluralize } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../contract/period.ts';
-import { uncoveredPeriods, periodMs, toPeriod, overlapMs } from '../../../shared/periods.ts';
+import { overlapMs, periodMs, periodsOverlap, toPeriod, uncoveredPeriods } from '../../../shared/periods.ts';
 import type { IndexedFacts, NodeFacts } from './facts.ts';
+import { membersDuring, SETUP_MS } from './tenure.ts';
 
 /** A record lags by a second or two, and its first sample takes as long. */
 const LAG_MS = 3000;
-/** A node whose record begins this soon after the creation of its cluster has lost none of it. */
-const SETUP_MS = 10 * 60_000;
 
 /** The whole explanation for a period that cannot contain any data. null: the period can contain data. */
 export function whyEmpty(facts: IndexedFacts): string | null {
@@ -19,7 +18,7 @@ export function whyEmpty(facts: IndexedFacts): string | null {
 
 /** One sentence for each record that is missing, wholly or in part. */
 export function missingRecords(facts: IndexedFacts): string[] {
-  const ofMembers = facts.nodes.flatMap((node) => {
+  const ofMembers = membersDuring(facts, facts).flatMap((node) => {
     if (node.problem !== null) return `The flight record of ${node.name} could not be read. ${node.problem}`;
     const [longest, ...shorter] = gapsOf(facts, node).sort((a, b) => periodMs(b) - periodMs(a));
     const more = shorter.length > 0 ? `, and ${pluralize(shorter.length, 'shorter gap')}` : '';
@@ -31,13 +30,34 @@ export function missingRecords(facts: IndexedFacts): string[] {
   ];
 }
 
+/** Whether too much is missing to call the period quiet. */
+export function mayHideProblem(facts: IndexedFacts): boolean {
+  const isMissed = (node: NodeFacts) =>
+    node.problem === null ? gapsOf(facts, node).length > 0 : !leftInGoodHealth(facts, node);
+  return facts.samples.length === 0 || departed(facts).length > 0 || membersDuring(facts, facts).some(isMissed);
+}
+
+/** A planned removal deletes the node's record. But its peers heard it until it left, and there was no incident. */
+function leftInGoodHealth(facts: IndexedFacts, { tenure, reports }: NodeFacts): boolean {
+  const { clusterId, fromUnixMs, toUnixMs, createdAtUnixMs = 0, incidents = [] } = facts;
+  if (tenure.toUnixMs > toUnixMs) return false;
+  const past = { ...tenure, fromUnixMs: Math.max(fromUnixMs, createdAtUnixMs, tenure.fromUnixMs) };
+  const hadIncident = incidents.some(
+    (one) =>
+      one.clusterId === clusterId &&
+      periodsOverlap(past, { fromUnixMs: one.beganAtUnixMs, toUnixMs: one.endedAtUnixMs ?? Infinity }),
+  );
+  const heard = reports.filter(({ heartbeats }) => heartbeats);
+  return !hadIncident && gapsIn(past, heard.map(coveredBy)).length === 0;
+}
+
 /** Whether a node's record of this time is missing, so that nothing can be ruled out for it. */
 export function isPartlyUnrecorded(facts: IndexedFacts, period: Period): boolean {
   const isMissed = (gap: Period) => overlapMs(gap, period) >= Math.min(LAG_MS, periodMs(period));
   return (
     facts.samples.length === 0 ||
     departed(facts).length > 0 ||
-    facts.nodes.some((node) => node.problem !== null || gapsOf(facts, node).some(isMissed))
+    membersDuring(facts, period).some((node) => node.problem !== null || gapsOf(facts, node).some(isMissed))
   );
 }
 
@@ -48,7 +68,10 @@ export function futurePeriodNotes(facts: IndexedFacts): string[] {
 
 /** The records of the others still name a member that was removed since. */
 function departed({ nodes, samples }: IndexedFacts): number[] {
-  const named = new Set(samples.flatMap(({ peers }) => peers.map(({ memberSlot }) => memberSlot)));
+  const newestSlot = Math.max(...nodes.map(({ memberSlot }) => memberSlot));
+  // They also name a new member before it first runs.
+  const former = samples.flatMap(({ peers }) => peers.filter((one) => one.memberSlot < newestSlot || one.heartbeats));
+  const named = new Set(former.map(({ memberSlot }) => memberSlot));
   for (const { memberSlot } of nodes) named.delete(memberSlot);
   return [...named];
 }
@@ -58,14 +81,18 @@ function gapsOf({ fromUnixMs, toUnixMs, createdAtUnixMs = 0 }: IndexedFacts, nod
     ({ kind, lastRun, atUnixMs }) => kind === 'runBegan' && !lastRun && atUnixMs < createdAtUnixMs + SETUP_MS,
   );
   const past = {
-    fromUnixMs: Math.max(fromUnixMs, firstStart?.atUnixMs ?? createdAtUnixMs),
+    fromUnixMs: Math.max(fromUnixMs, node.tenure.fromUnixMs, firstStart?.atUnixMs ?? createdAtUnixMs),
     toUnixMs: Math.min(toUnixMs, node.readAtUnixMs),
   };
-  // Up to one sample is missing where the ten-second samples end and the one-second samples begin.
-  const covered = node.samples.map((sample) => ({
-    ...toPeriod(sample),
-    toUnixMs: sample.toUnixMs + Math.min(sample.spanMs, 10_000),
-  }));
   const idle = [...node.absences, ...(node.standstill ? [node.standstill] : [])];
-  return uncoveredPeriods(past, [...covered, ...idle]).filter((gap) => periodMs(gap) > LAG_MS);
+  return gapsIn(past, [...node.samples.map(coveredBy), ...idle]);
 }
+
+/** Up to one sample is missing where the ten-second samples end and the one-second samples begin. */
+const coveredBy = (sample: Period): Period => ({
+  ...toPeriod(sample),
+  toUnixMs: sample.toUnixMs + Math.min(periodMs(sample), 10_000),
+});
+
+const gapsIn = (whole: Period, covered: readonly Period[]) =>
+  uncoveredPeriods(whole, covered).filter((gap) => periodMs(gap) > LAG_MS);

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import type { NodeRecording } from '../../../contract/causes.ts';
 import { isPresentIn } from '../../../contract/history.ts';
 import { storedClusterSchema, storedHostSchema, storedMemberSchema } from '../../state/store/records.ts';
 import { FleetStore } from '../../state/store/store.ts';
@@ -76,4 +77,13 @@ it('explains a period with its members, not with their successors', () => {
     { name: 'node-1', isRemoved: true },
   ]);
   expect(recordsOfPeriod(parts, { clusterId, fromUnixMs: 300, toUnixMs: 400 }, [record])).toEqual([record]);
+});
+
+it('explains a period that contains a replacement with both nodes, and says when each was a member', () => {
+  const samples = [{ atUnixMs: 110 }] as NodeRecording['samples'];
+  const record = { ...node(2), samples, events: [], readAtUnixMs: 0, lastRun: null, problem: null };
+  expect(recordsOfPeriod(replaced().parts, { clusterId, fromUnixMs: 50, toUnixMs: 250 }, [record])).toMatchObject([
+    { name: 'node-1', isRemoved: true, leftAtUnixMs: 200 },
+    { name: 'node-2', joinedAtUnixMs: 100 },
+  ]);
 });

@@ -85,14 +85,15 @@ function inTimeline({ store }: Parts, clusterId: string): MembershipPeriod[] {
   });
 }
 
-/** The flight records of a period's members. Omits nodes that joined later; nodes that left since are unreadable. */
+/** The flight records of a period's members. Omits nodes that joined after it; nodes that have left are unreadable. */
 export function recordsOfPeriod(
   parts: Parts,
   period: ClusterPeriod,
   records: readonly NodeRecording[],
 ): NodeRecording[] {
   const running = parts.store.listRunningOperations();
-  return membershipsOf(parts, period.clusterId).flatMap(({ joinedAtUnixMs = 0, leftAtUnixMs = 0, ...member }) => {
+  return membershipsOf(parts, period.clusterId).flatMap((member) => {
+    const { joinedAtUnixMs = 0, leftAtUnixMs = 0 } = member;
     const record = records.find((one) => isSame(one, member));
     if (record) {
       const hasRun =
@@ -101,9 +102,12 @@ export function recordsOfPeriod(
       const isInstalling = running.some(
         (one) => one.clusterId === period.clusterId && one.startedAtUnixMs <= joinedAtUnixMs,
       );
-      return hasRun || (record.problem !== null && !isInstalling) ? record : [];
+      if (!hasRun && (record.problem === null || isInstalling)) return [];
+      return joinedAtUnixMs > period.fromUnixMs && joinedAtUnixMs <= period.toUnixMs
+        ? { ...record, joinedAtUnixMs }
+        : record;
     }
-    const wasMember = joinedAtUnixMs <= period.fromUnixMs && leftAtUnixMs > period.toUnixMs;
+    const wasMember = joinedAtUnixMs <= period.toUnixMs && leftAtUnixMs > period.fromUnixMs;
     if (!wasMember || records.some(({ memberSlot }) => memberSlot === member.memberSlot)) return [];
     const problem = 'The node has since been removed from the cluster.';
     return { ...member, samples: [], events: [], readAtUnixMs: parts.clock(), lastRun: null, problem, isRemoved: true };

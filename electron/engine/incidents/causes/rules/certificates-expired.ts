@@ -8,7 +8,8 @@ import { advice } from '../../../state/failures/pure/advice.ts';
 import { type CauseRule, type DetectedCause, journalEvidence } from '../cause.ts';
 import { type IndexedFacts, ifCallsCounted, type NodeFacts } from '../facts.ts';
 import { linkProblemsOf, signOfLinkProblem } from '../links.ts';
-import { cannotConnectHarm, probesOf, signOfRefusals, sinceFirstFailure, findRefusedClients } from '../refusals.ts';
+import { cannotConnectHarm, findRefusedClients, probesOf, signOfRefusals, sinceFirstFailure } from '../refusals.ts';
+import { membersDuring } from '../tenure.ts';
 
 export const certificatesExpiredRule: CauseRule = {
   explainsNothing: true,
@@ -44,7 +45,7 @@ function ofCluster(facts: IndexedFacts): DetectedCause[] {
   });
   const step = adviceOnDiagnosis({ name: 'certificatesExpired', nodes: [] });
   return episodesOf(proofs).map((episode) => {
-    const isAll = facts.nodes.every(
+    const isAll = membersDuring(facts, episode).every(
       (node) => node.problem !== null || episode.parts.some((part) => part.node === node),
     );
     return {

@@ -4,18 +4,19 @@ import { LONG_SYNC_MS } from '../../../../../cluster-node/shared/contract/common
 import { refusalDescriptions } from '../../../../../cluster-node/shared/judgement/causes/refusals.ts';
 import type { Period } from '../../../../contract/period.ts';
 import {
+  episodesOf,
   itemsDuring,
   periodEndingAt,
-  episodesOf,
   periodMs,
   periodsOverlap,
   toPeriod,
   widenPeriod,
 } from '../../../../shared/periods.ts';
-import { type CauseRule, type DetectedCause, chartEvidence, journalEvidence } from '../cause.ts';
+import { type CauseRule, chartEvidence, type DetectedCause, journalEvidence } from '../cause.ts';
 import { risingEpisodes } from '../experience.ts';
 import { type IndexedFacts, type NodeFacts, wasNodeDown } from '../facts.ts';
 import { cannotConnectHarm, type ProbePeriod, probesOf, sinceFirstFailure } from '../refusals.ts';
+import { membersDuring } from '../tenure.ts';
 import { nodeNamesOf } from '../words.ts';
 
 /** A probe's result is this old at most. */
@@ -41,7 +42,7 @@ export const clientPortBlockedRule: CauseRule = {
   find: (facts) => {
     const blocked = facts.nodes.flatMap((node) => blockages(facts, node));
     const byPeers = blocked.map((one) => {
-      const isAll = facts.nodes.every((node) =>
+      const isAll = membersDuring(facts, one).every((node) =>
         blocked.some((other) => other.nodes[0] === node && periodsOverlap(other, one)),
       );
       return { ...one, harm: cannotConnectHarm(isAll) };

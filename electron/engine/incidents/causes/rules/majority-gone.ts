@@ -3,6 +3,7 @@ import { itemsDuring } from '../../../../shared/periods.ts';
 import { type CauseRule, chartEvidence, nodeSeries } from '../cause.ts';
 import { periodsWithoutMajority } from '../effect.ts';
 import { wasNodeDown } from '../facts.ts';
+import { membersDuring } from '../tenure.ts';
 import { nodeNamesOf } from '../words.ts';
 
 export const majorityGoneRule: CauseRule = {
@@ -16,7 +17,7 @@ export const majorityGoneRule: CauseRule = {
         chartEvidence(
           period,
           nodeSeries(facts.nodes, 'believedLeader'),
-          `At least half of the ${facts.nodes.length} nodes were down, paused, without a working disk or cut off.`,
+          `At least half of the ${membersDuring(facts, period).length} nodes were down, paused, without a working disk or cut off.`,
         ),
       ],
     })),

@@ -8,20 +8,21 @@ import { FULL_QUOTA_RATIO } from '../../../../../cluster-node/shared/contract/co
 import { asSentence } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClientDemand } from '../../../../../cluster-node/shared/judgement/causes/description.ts';
 import type { Period } from '../../../../contract/period.ts';
-import { itemsDuring, periodEndingAt, episodesOf, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
+import { episodesOf, itemsDuring, periodEndingAt, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
 import { highest, total } from '../../../../shared/statistics.ts';
 import {
   type CauseRule,
-  type DetectedCause,
   chartEvidence,
+  type DetectedCause,
+  effectWeights,
   journalEvidence,
   nodeSeries,
-  effectWeights,
 } from '../cause.ts';
-import { describeMainClient, describeBusyNeighbour, joinRemarks, trafficInPeriod } from '../culprits.ts';
+import { describeBusyNeighbour, describeMainClient, joinRemarks, trafficInPeriod } from '../culprits.ts';
 import { alarmsFor } from '../endings.ts';
 import { type IndexedFacts, type NodeFacts, samplesIn, wasNodeDown } from '../facts.ts';
-import { mainLoadSource, bytesReceived, withUnlistedClients } from '../load-source.ts';
+import { bytesReceived, mainLoadSource, withUnlistedClients } from '../load-source.ts';
+import { membersDuring } from '../tenure.ts';
 import { nodeNamesOf } from '../words.ts';
 
 /** A writer is named only if it sent this share of the database's size in this time before the quota was reached. */
@@ -44,7 +45,7 @@ export const quotaReachedRule: CauseRule = {
       ),
     ).map((episode) => {
       const full = [...new Set(episode.parts.map(({ node }) => node))];
-      const isAll = facts.nodes.every(
+      const isAll = membersDuring(facts, episode).every(
         (node) => full.includes(node) || node.problem !== null || wasNodeDown(node, episode),
       );
       const filled = filledByLeases(facts, episode) ?? filledByKeys(facts, episode);

@@ -1,9 +1,9 @@
 /** No peer heard the node, and its own record cannot be read. Its host may be off, frozen or cut off. */
 import type { Period } from '../../../../contract/period.ts';
-import { periodContains, episodesOf, toPeriod } from '../../../../shared/periods.ts';
-import { type CauseRule, type DetectedCause, chartEvidence, nodeSeries, effectWeights } from '../cause.ts';
+import { episodesOf, periodContains, toPeriod } from '../../../../shared/periods.ts';
+import { type CauseRule, chartEvidence, type DetectedCause, effectWeights, nodeSeries } from '../cause.ts';
 import { hasMajorityRecords } from '../effect.ts';
-import { peerReportsAbout, type IndexedFacts, type NodeFacts } from '../facts.ts';
+import { type IndexedFacts, type NodeFacts, peerReportsAbout } from '../facts.ts';
 
 export const unheardNodeRule: CauseRule = {
   explainsNothing: true,
@@ -46,7 +46,8 @@ function asLostHost(
   silence: Period,
 ): Pick<DetectedCause, 'harm' | 'briefs' | 'remark'> {
   const isCurrent = !node.isRemoved && silence.fromUnixMs >= facts.fromUnixMs && facts.goesOn(silence);
-  if (node.problem === null || node.isHostReachable !== false || !isCurrent || !hasMajorityRecords(facts)) return {};
+  if (node.problem === null || node.isHostReachable !== false || !isCurrent || !hasMajorityRecords(facts, silence))
+    return {};
   return {
     harm: { text: `Writes through ${node.name} stopped`, weight: effectWeights.oneClient },
     briefs: [`${node.hostName} is down or unreachable`],
