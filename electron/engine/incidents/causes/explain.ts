@@ -26,6 +26,7 @@ import { hasNewTimeouts } from './experience.ts';
 import { type IndexedFacts, indexFacts, type NodeFacts, wasNodeDown } from './facts.ts';
 import { causeDetailsOf } from './load-source.ts';
 import { mayLeadTo, notableCauses } from './notability.ts';
+import type { NotableProblems } from './overview.ts';
 import { causeRules } from './registry.ts';
 import { incidentReportOf } from './report.ts';
 import { consideredCauses } from './ruled-out.ts';
@@ -46,6 +47,13 @@ interface ClosedIncident extends Period {
 /** An incident and its effect are measured differently, so their ends can differ by this much. */
 const SAME_TIME_MS = 4000;
 
+/** An explanation, and what is needed to sum up its period around another main problem. */
+export interface PeriodAnalysis {
+  readonly explanation: IncidentExplanation;
+  readonly facts: IndexedFacts;
+  readonly notable: NotableProblems;
+}
+
 /**
  * `timeZone` is for the times in sentences; default: that of this process. `incident`: the times of the closed incident
  * that is explained, which the explanation then repeats.
@@ -55,11 +63,28 @@ export function explainIncident(
   timeZone?: string,
   incident?: ClosedIncident,
 ): IncidentExplanation {
+  return analyzePeriod(given, timeZone, incident).explanation;
+}
+
+/** Takes the parameters of `explainIncident`. */
+export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?: ClosedIncident): PeriodAnalysis {
   const indexed = indexFacts(given, timeZone);
   const asked = { clusterId: given.clusterId, ...toPeriod(given) };
   const empty = whyEmpty(indexed);
   if (empty !== null)
-    return { ...asked, verdict: 'unknown', sentence: empty, effect: null, causes: [], ruledOut: [], notKnown: [] };
+    return {
+      explanation: {
+        ...asked,
+        verdict: 'unknown',
+        sentence: empty,
+        effect: null,
+        causes: [],
+        ruledOut: [],
+        notKnown: [],
+      },
+      facts: indexed,
+      notable: { effects: [], findings: [] },
+    };
   const all = findAllCauses(indexed);
   const sources = withSymptomsFolded(all);
   const facts = incident ? indexed : refocused(indexed, sources);
@@ -115,7 +140,7 @@ export function explainIncident(
   const [troubled] = episodesOf(reasons, Number.POSITIVE_INFINITY);
   const { ruledOut, doubts } = consideredCauses(facts, all, effect ?? troubled ?? matter);
   const shown = effect && alignedEffect(effect, incident ?? openIncidentIn(facts, effect));
-  return {
+  const explanation: IncidentExplanation = {
     ...asked,
     verdict: isOpen ? 'unknown' : reasons.length + beside.length > 0 ? 'explained' : 'quiet',
     sentence: `${describeUnread(suspects)}${summarySentence(facts, { effect: shown, reasons, beside, isOpen })}`,
@@ -156,6 +181,7 @@ export function explainIncident(
       ...doubts,
     ],
   };
+  return { explanation, facts, notable };
 }
 
 /** Many problems of clients open no incident. A short incident that falls within the period must not hide them. */

@@ -1,16 +1,25 @@
 /** Sums up all problems of a period, for the title and the duration of its report. */
+import type { IncidentReport } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
-import { episodesOf, periodMs, periodsOverlap, widenPeriod } from '../../../shared/periods.ts';
+import { episodesOf, periodEndingAt, periodMs, periodsOverlap, widenPeriod } from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
 import type { NamedCause } from './cause.ts';
 import { isChronicCause } from './changes.ts';
 import type { ClientEffect } from './effect.ts';
 import type { IndexedFacts } from './facts.ts';
 import { SAMPLE_SKEW_MS } from './sentence.ts';
-import { nodeNamesOf } from './words.ts';
+import { lastedText, nodeNamesOf } from './words.ts';
 
 /** Events that are closer than this are one problem. */
 const SAME_PROBLEM_MS = 5000;
+
+/** Everything in the period that is not normal variation. */
+export interface NotableProblems {
+  readonly effects: readonly ClientEffect[];
+  readonly findings: readonly NamedCause[];
+  /** Problems that only stored post-mortems still show. */
+  readonly stored?: readonly Period[];
+}
 
 export interface IncidentOverview {
   /** Includes the main problem. */
@@ -24,7 +33,7 @@ export interface IncidentOverview {
 export function incidentOverviewOf(
   facts: IndexedFacts,
   main: Period,
-  notable: { readonly effects: readonly ClientEffect[]; readonly findings: readonly NamedCause[] },
+  notable: NotableProblems,
 ): IncidentOverview | null {
   // The last seconds of a problem may contain no failed request.
   const continues = (one: Period) => facts.goesOn(widenPeriod(one, SAMPLE_SKEW_MS));
@@ -39,10 +48,20 @@ export function incidentOverviewOf(
     failures.filter((one) => facts.goesOn(one) && isOther(one)),
     effects.filter((one) => continues(one) && isOther(one) && (one.isHarm || !continues(main))),
   );
-  const all = [main, ...effects, ...failures];
+  const all = [main, ...effects, ...failures, ...(notable.stored ?? [])];
   const count = episodesOf(all, SAME_PROBLEM_MS).length;
   return count === 1 && ongoing === null ? null : { count, ongoing, totalMs: total(episodesOf(all, 0), periodMs) };
 }
+
+export const totalDurationFigure = ({
+  totalMs,
+  ongoing,
+  count,
+}: IncidentOverview): IncidentReport['figures'][number] => ({
+  label: 'Problems lasted',
+  value: lastedText(periodEndingAt(0, totalMs)),
+  note: ongoing ? `so far; ${ongoing}` : `in total, on ${count} occasions`,
+});
 
 function describeOngoing(failures: readonly NamedCause[], [effect]: readonly ClientEffect[]): string | null {
   const down = [...new Set(failures.flatMap(({ strength, nodes }) => (strength?.isDown ? nodes : [])))];

@@ -8,16 +8,16 @@ import { countFailures, totalOf } from '../../../../cluster-node/shared/contract
 import type { IncidentReport } from '../../../contract/causes.ts';
 import { splitSeriesKey } from '../../../contract/metrics.ts';
 import type { Period } from '../../../contract/period.ts';
-import { periodContains, periodEndingAt, episodesOf, periodMs, widenPeriod } from '../../../shared/periods.ts';
+import { episodesOf, periodContains, periodEndingAt, periodMs, widenPeriod } from '../../../shared/periods.ts';
 import { capitalized } from '../../../shared/post-mortem.ts';
 import { highest, total } from '../../../shared/statistics.ts';
 import { type NamedCause, nodeSeries } from './cause.ts';
-import { signalChangesOf, type SignalShift } from './changes.ts';
+import { type SignalShift, signalChangesOf } from './changes.ts';
 import { deletedKeys, describeDeletion, massDeletionsIn } from './deletions.ts';
-import { commitMs, type ClientEffect, mayHaveLastedLonger, typicalValueIn } from './effect.ts';
+import { type ClientEffect, commitMs, mayHaveLastedLonger, typicalValueIn } from './effect.ts';
 import { clientExperiencesIn, failedCalls } from './experience.ts';
-import { type IndexedFacts, type TimedSample, samplesIn } from './facts.ts';
-import { type IncidentOverview, incidentOverviewOf } from './overview.ts';
+import { type IndexedFacts, samplesIn, type TimedSample } from './facts.ts';
+import { type IncidentOverview, incidentOverviewOf, type NotableProblems, totalDurationFigure } from './overview.ts';
 import { SAMPLE_SKEW_MS } from './sentence.ts';
 import { type IncidentCourse, timelineOf } from './timeline.ts';
 import { isPartlyUnrecorded } from './unknowns.ts';
@@ -33,8 +33,7 @@ const LANES = new Set(['believedLeader', 'clientService']);
 interface Findings extends Omit<IncidentCourse, 'period'> {
   /** The records are inconclusive. */
   readonly isOpen: boolean;
-  /** Everything in the period that is not normal variation. */
-  readonly notable: Parameters<typeof incidentOverviewOf>[2];
+  readonly notable: NotableProblems;
   readonly shifts: readonly SignalShift[];
   readonly incident?: Period | undefined;
 }
@@ -99,7 +98,8 @@ function titlesOf(effect: ClientEffect | null, causes: readonly string[], isPart
     : causes.flatMap((cause) => (isPartial ? [cause] : [`${cause}; no write was slow or failed`, cause]));
 }
 
-function fittingTitle(titles: readonly string[], overview: IncidentOverview | null): string | undefined {
+/** The first of `titles` that leaves room to mention the other problems. */
+export function fittingTitle(titles: readonly string[], overview: IncidentOverview | null): string | undefined {
   const endings = overview?.ongoing
     ? [overview.ongoing, 'another problem continues']
     : overview
@@ -113,9 +113,8 @@ function fittingTitle(titles: readonly string[], overview: IncidentOverview | nu
 /** Lists the total duration of all problems first, ahead of the main problem's duration. */
 function withTotal([main, ...rest]: IncidentReport['figures'], overview: IncidentOverview): IncidentReport['figures'] {
   if (main === undefined) return [];
-  const note = overview.ongoing ? `so far; ${overview.ongoing}` : `in total, on ${overview.count} occasions`;
   return [
-    { label: 'Problems lasted', value: lastedText(periodEndingAt(0, overview.totalMs)), note },
+    totalDurationFigure(overview),
     ...rest.slice(0, 1),
     { ...main, label: 'Main effect lasted' },
     ...rest.slice(1),

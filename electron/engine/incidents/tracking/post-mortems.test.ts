@@ -141,6 +141,32 @@ test('is listed beside a worse problem of the period', async () => {
   expect(explanation.report?.timeline[0]?.text).toBe('Writes stopped: node-1 and node-3 frozen.');
 });
 
+test('does not hide a host that has died since', async () => {
+  freezeMajority();
+  await saver.saveDue();
+  for (const { samples } of facts.nodes)
+    for (const [second, { peers }] of samples.slice(-10).entries())
+      Object.assign(peers.find(({ memberSlot }) => memberSlot === 3) ?? {}, nothing(second));
+  Object.assign(node(3), { samples: [], problem: 'It is off.', isHostReachable: false });
+  const { report } = saver.explainPeriod({ ...facts, fromUnixMs: at(-300), toUnixMs: at(60) });
+  expect(report?.title).toBe('Writes stopped: node-1 and node-3 frozen; ongoing: writes through node-3 stopped');
+  expect(report?.figures[0]).toMatchObject({ label: 'Problems lasted', value: '19 s' });
+  expect(report?.timeline).toContainEqual({
+    kind: 'effect',
+    atUnixMs: at(50),
+    text: 'Writes through node-3 stopped for 10 s.',
+  });
+});
+
+test('counts the other problems of the period', async () => {
+  freezeMajority();
+  await saver.saveDue();
+  removeNode3();
+  for (const sample of node(2).samples.slice(41, 51)) sample.failedComparisons = 5;
+  const { report } = saver.explainPeriod({ ...facts, fromUnixMs: at(-300), toUnixMs: at(60) });
+  expect(report?.title).toBe('Writes stopped: node-1 and node-3 frozen; 1 other problem');
+});
+
 test('leaves alone a period with complete records, another period and another cluster', async () => {
   await saver.saveDue();
   expect(saver.explainPeriod(facts)).toEqual(explainIncident(facts));

@@ -14,8 +14,8 @@ import { downsample } from '../../../contract/downsample.ts';
 import {
   type ClusterPeriod,
   hasCause,
-  type Incident,
   INCIDENT_MARGIN_MS,
+  type Incident,
   periodAround,
 } from '../../../contract/incidents.ts';
 import { splitSeriesKey } from '../../../contract/metrics.ts';
@@ -23,7 +23,7 @@ import type { Period } from '../../../contract/period.ts';
 import { periodContains, periodEndingAt, periodsOverlap, widenPeriod } from '../../../shared/periods.ts';
 import { metricFramesOf } from '../../monitoring/recordings/frames.ts';
 import { rowLayoutOf } from '../../monitoring/telemetry/rings/row-layout.ts';
-import { explainIncident } from '../causes/explain.ts';
+import { analyzePeriod, explainIncident } from '../causes/explain.ts';
 import { ANY_TIME_ZONE, withLocalTimes } from '../causes/words.ts';
 import type { IncidentParts } from './period-activity.ts';
 import { periodOfIncident, withStoredFindings } from './pure/stored-findings.ts';
@@ -91,7 +91,8 @@ export class PostMortems {
 
   /** Explains any period. Stored post-mortems answer for the incidents that `facts` no longer explain as well. */
   explainPeriod(facts: IncidentFacts, timeZone?: string): IncidentExplanation {
-    const fresh = explainIncident(facts, timeZone);
+    const analysis = analyzePeriod(facts, timeZone);
+    const fresh = analysis.explanation;
     if (fresh.report === undefined) return fresh;
     const incidents = this.#parts.incidents
       .list()
@@ -106,7 +107,7 @@ export class PostMortems {
         ? { incident, explanation: withLocalTimes(found.explanation, timeZone, facts) }
         : [];
     });
-    return withStoredFindings(fresh, stored, incidents);
+    return withStoredFindings(analysis, stored, incidents);
   }
 
   /** Stores what is missing or outdated, newest first. Never rejects. */

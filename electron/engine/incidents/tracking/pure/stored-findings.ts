@@ -1,9 +1,10 @@
 /** Completes the explanation of a period with stored post-mortems, which outlast the flight records. */
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
-import type { CauseFinding, IncidentExplanation } from '../../../../contract/causes.ts';
+import type { CauseFinding, IncidentExplanation, IncidentReport } from '../../../../contract/causes.ts';
 import type { Incident } from '../../../../contract/incidents.ts';
 import type { Period } from '../../../../contract/period.ts';
 import {
+  episodesOf,
   overlapMs,
   periodContains,
   periodEndingAt,
@@ -15,11 +16,18 @@ import { describeIncidentDuration, findingsIn, reportIn } from '../../../../shar
 import { total } from '../../../../shared/statistics.ts';
 import { effectWeights } from '../../causes/cause.ts';
 import { WEIGHED_MS } from '../../causes/effect.ts';
+import type { PeriodAnalysis } from '../../causes/explain.ts';
+import { type IncidentOverview, incidentOverviewOf, totalDurationFigure } from '../../causes/overview.ts';
+import { fittingTitle } from '../../causes/report.ts';
 import { SAMPLE_SKEW_MS } from '../../causes/sentence.ts';
 import { MAX_TIMELINE_LINES } from '../../causes/timeline.ts';
 
 /** The coarsest samples date an event this inexactly. */
 const COARSE_MS = 60_000;
+/** The leading problem leaves this many lines of the timeline to the others. */
+const RESERVED_LINES = 4;
+
+type Timeline = IncidentReport['timeline'];
 
 interface StoredExplanation {
   readonly incident: Incident;
@@ -32,14 +40,15 @@ export const periodOfIncident = ({ beganAtUnixMs, endedAtUnixMs }: Incident): Pe
 });
 
 /**
- * `fresh` comes from the present records. Each of `stored` replaces what it says about that incident, and the worst
+ * `analysis` comes from the present records. Each of `stored` replaces what it says about that incident, and the worst
  * problem leads. `incidents`: all incidents of the period.
  */
 export function withStoredFindings(
-  fresh: IncidentExplanation,
+  analysis: PeriodAnalysis,
   stored: readonly StoredExplanation[],
   incidents: readonly Incident[],
 ): IncidentExplanation {
+  const fresh = analysis.explanation;
   const severity = (explanation: IncidentExplanation, own: readonly Incident[]) => severityOf(explanation, own, fresh);
   const ranked = stored
     .filter(({ explanation }) => mainPeriodsOf(explanation).some((main) => periodsOverlap(main, fresh)))
@@ -54,10 +63,11 @@ export function withStoredFindings(
   const lead = isWorse ? fresh : worst.explanation;
   const causes = mergeFindings(lead, [...known, fresh]);
   const others = [...(isSeparate ? [fresh] : []), ...known].filter((one) => one !== lead);
-  const base = isWorse ? fresh : ledBy(worst, fresh);
+  const base = isWorse ? fresh : ledBy(worst, fresh, overviewWith(known, analysis));
+  const timeline = timelineWith(lead, others, isWorse ? [] : linesOutside(ranked, fresh));
   return {
     ...base,
-    report: { ...reportIn(base), timeline: timelineWith(lead, others) },
+    report: { ...reportIn(base), timeline },
     causes,
     ruledOut: fresh.ruledOut.filter(({ cause }) => !causes.some((one) => one.cause === cause)),
   };
@@ -82,7 +92,20 @@ function severityOf({ effect }: IncidentExplanation, incidents: readonly Inciden
   return effectWeights.stopped * stoppedMs + Math.min(WEIGHED_MS, periodMs(effect));
 }
 
-function ledBy({ incident, explanation }: StoredExplanation, fresh: IncidentExplanation): IncidentExplanation {
+/** Sums up the period around the first of `known`. A problem that has ended counts with its stored times. */
+function overviewWith(known: readonly IncidentExplanation[], { facts, notable }: PeriodAnalysis) {
+  const stored = known.flatMap(mainPeriodsOf).filter((one) => periodsOverlap(one, facts));
+  const [main] = stored;
+  const isNew = (one: Period) => facts.goesOn(one) || !stored.some((exact) => covers(exact, one));
+  const problems = { effects: notable.effects.filter(isNew), findings: notable.findings.filter(isNew), stored };
+  return main ? incidentOverviewOf(facts, main, problems) : null;
+}
+
+function ledBy(
+  { incident, explanation }: StoredExplanation,
+  fresh: IncidentExplanation,
+  overview: IncidentOverview | null,
+): IncidentExplanation {
   const { verdict, sentence, effect } = explanation;
   const report = reportIn(explanation);
   const duration = {
@@ -90,12 +113,15 @@ function ledBy({ incident, explanation }: StoredExplanation, fresh: IncidentExpl
     value: describeIncidentDuration(incident, fresh.toUnixMs),
     note: 'figures are from its post-mortem',
   };
+  const titles = [report.title, verdict === 'explained' ? report.cause : report.effect];
+  const title = (overview && fittingTitle(titles, overview)) ?? report.title;
+  const figures = [...(overview ? [totalDurationFigure(overview)] : []), duration, ...report.figures];
   return {
     ...fresh,
     verdict,
     sentence,
     effect,
-    report: { ...report, figures: [duration, ...report.figures], clients: fresh.report?.clients },
+    report: { ...report, title, figures, clients: fresh.report?.clients },
     notKnown: [...new Set([...fresh.notKnown, ...explanation.notKnown])],
   };
 }
@@ -125,18 +151,38 @@ const accountsFor = (known: CauseFinding, one: CauseFinding) =>
   one.nodeIds.every((nodeId) => known.nodeIds.includes(nodeId)) &&
   covers(known, one);
 
-/** Each other problem gets one line, while there is room. */
-function timelineWith(lead: IncidentExplanation, others: readonly IncidentExplanation[]) {
-  const lines = others.map((one) => {
+/** Each other problem gets one line. The present records add what happened outside the stored incidents. */
+function timelineWith(lead: IncidentExplanation, others: readonly IncidentExplanation[], added: Timeline): Timeline {
+  const titles = others.map((one) => {
     const [{ fromUnixMs: atUnixMs } = one] = mainPeriodsOf(one);
     return { kind: 'effect', atUnixMs, text: `${reportIn(one).title}.` } as const;
   });
   const replaced = others
     .flatMap(({ effect }) => (effect ? widenPeriod(effect, SAMPLE_SKEW_MS) : []))
     .filter((period) => !mainPeriodsOf(lead).some((main) => periodsOverlap(main, period)));
-  const own = reportIn(lead).timeline.filter(
-    ({ kind, atUnixMs }) =>
-      kind !== 'effect' || !replaced.some((one) => periodContains(one, periodEndingAt(atUnixMs, 0))),
-  );
-  return [...own, ...lines].slice(0, MAX_TIMELINE_LINES).sort((a, b) => a.atUnixMs - b.atUnixMs);
+  const isKept = (line: Timeline[number]) => line.kind !== 'effect' || !isWithin(replaced, line);
+  const own = reportIn(lead).timeline.filter(isKept);
+  const rest = [...titles, ...keyLinesFirst(added.filter(isKept))];
+  const room = MAX_TIMELINE_LINES - Math.min(rest.length, RESERVED_LINES);
+  const kept = keyLinesFirst(own).slice(0, room);
+  return [...own.filter((line) => kept.includes(line)), ...rest]
+    .slice(0, MAX_TIMELINE_LINES)
+    .sort((a, b) => a.atUnixMs - b.atUnixMs);
+}
+
+const keyLinesFirst = (lines: Timeline) =>
+  lines.toSorted((a, b) => Number(a.kind === 'event') - Number(b.kind === 'event'));
+
+const isWithin = (periods: readonly Period[], { atUnixMs }: Timeline[number]) =>
+  periods.some((one) => periodContains(one, periodEndingAt(atUnixMs, 0)));
+
+/** The lines of `fresh` about other times than those of the stored post-mortems. */
+function linesOutside(stored: readonly StoredExplanation[], fresh: IncidentExplanation): Timeline {
+  const told = stored.flatMap(({ incident, explanation }) => {
+    const lines = reportIn(explanation).timeline.map(({ atUnixMs }) => periodEndingAt(atUnixMs, 0));
+    const coarse = isSameProblem(fresh, explanation) ? mainPeriodsOf(fresh) : [];
+    const whole = episodesOf([periodOfIncident(incident), ...lines, ...coarse], Infinity);
+    return whole.map((one) => widenPeriod(one, SAMPLE_SKEW_MS));
+  });
+  return reportIn(fresh).timeline.filter((line) => !isWithin(told, line));
 }
