@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { FleetSnapshot } from '../../electron/contract/fleet.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
-import { updateOutages } from './outages.ts';
+import { updateOutages, withIncidentStart } from './outages.ts';
 
 type Level = ClusterView['health']['level'];
 
@@ -11,11 +11,17 @@ const snapshot = (level: Level, atUnixMs: number, diagnoses = [{ kind: 'notRepor
 it('knows the beginning of an outage only if it saw it', () => {
   const fine = updateOutages(new Map(), snapshot('ok', 100));
   const out = updateOutages(fine, snapshot('bad', 200));
-  expect(out.get('c-1')).toEqual({ sinceUnixMs: 200, isWitnessed: true });
+  expect(out.get('c-1')).toEqual({ sinceUnixMs: 200, isStartKnown: true });
   expect(updateOutages(out, snapshot('unknown', 300))).toBe(out);
   expect(updateOutages(out, snapshot('unknown', 300, []))).toBe(out);
   expect(updateOutages(out, snapshot('warn', 400)).get('c-1')).toBeNull();
-  expect(updateOutages(new Map(), snapshot('bad', 500)).get('c-1')).toEqual({ sinceUnixMs: 500, isWitnessed: false });
+  expect(updateOutages(new Map(), snapshot('bad', 500)).get('c-1')).toEqual({ sinceUnixMs: 500, isStartKnown: false });
+});
+
+it('takes the beginning from the incident', () => {
+  const found = { sinceUnixMs: 500, isStartKnown: false };
+  expect(withIncidentStart(found, undefined)).toEqual(found);
+  expect(withIncidentStart(found, 200)).toEqual({ sinceUnixMs: 200, isStartKnown: true });
 });
 
 it('counts silence as an outage, except right after the engine started', () => {

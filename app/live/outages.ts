@@ -10,8 +10,8 @@ import { incidentsStore } from './incidents/incidents.ts';
 
 export interface Outage {
   readonly sinceUnixMs: number;
-  /** false: the outage was there before this window was opened, so its beginning is unknown. */
-  readonly isWitnessed: boolean;
+  /** false: the outage was there before this window was opened, and has no incident yet. */
+  readonly isStartKnown: boolean;
 }
 
 /** Keys are cluster ids. null: no outage. */
@@ -34,14 +34,17 @@ export function useOutage({ clusterId }: ClusterView): Outage | null {
   const reached = useEngineConnected();
   const outage = useStore(outages, (value) => value.get(clusterId) ?? null);
   const isLasting = useDerivedFromNow((now) => outage !== null && now - outage.sinceUnixMs >= LASTS_MS);
-  // Once the outage has an incident, all screens show that incident's start.
   const began = useStore(
     incidentsStore,
     (all) =>
       all.find((one) => one.clusterId === clusterId && isOutage(one) && one.endedAtUnixMs === null)?.beganAtUnixMs,
   );
-  return reached && isLasting && outage ? { ...outage, sinceUnixMs: began ?? outage.sinceUnixMs } : null;
+  return reached && isLasting && outage ? withIncidentStart(outage, began) : null;
 }
+
+/** Once the outage has an incident, all screens show that incident's start, even in a window that was opened later. */
+export const withIncidentStart = (outage: Outage, beganAtUnixMs: number | undefined): Outage =>
+  beganAtUnixMs === undefined ? outage : { sinceUnixMs: beganAtUnixMs, isStartKnown: true };
 
 /** Returns `before` itself if nothing has changed. */
 export function updateOutages(
@@ -54,7 +57,7 @@ export function updateOutages(
       // An outage does not end just because the cluster's health becomes unknown.
       if (known && cluster.health.level === 'unknown') return [cluster.clusterId, known];
       if (!isOut(cluster)) return [cluster.clusterId, null];
-      return [cluster.clusterId, known ?? { sinceUnixMs: atUnixMs, isWitnessed: known === null }];
+      return [cluster.clusterId, known ?? { sinceUnixMs: atUnixMs, isStartKnown: known === null }];
     }),
   );
   const isSame =

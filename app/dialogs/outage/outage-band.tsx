@@ -4,12 +4,12 @@ import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { Outage } from '../../live/outages.ts';
 import { useDerivedFromNow } from '../../state/clock.ts';
 import { cn } from '../../ui/class-names.ts';
-import { RunbookLink } from '../../ui/runbook-link.tsx';
 import { Prose } from '../../ui/prose.tsx';
-import { formatZone, formatClock } from '../../words/format.ts';
+import { RunbookLink } from '../../ui/runbook-link.tsx';
+import { formatClock, formatZone } from '../../words/format.ts';
 import { recommendedActionFor } from './recommended-action.ts';
-import { isTrialDown, RestartTrial } from './restart-trial.tsx';
 import { RemedyButtons } from './remedy-buttons.tsx';
+import { isTrialDown, RestartTrial } from './restart-trial.tsx';
 
 export function OutageBand({ cluster, outage }: { cluster: ClusterView; outage: Outage }) {
   const { level, headline, detail } = cluster.health;
@@ -32,7 +32,7 @@ export function OutageBand({ cluster, outage }: { cluster: ClusterView; outage: 
         >
           {headline}
         </b>
-        {outage.isWitnessed && <OutageSince at={outage.sinceUnixMs} />}
+        {outage.isStartKnown && <OutageSince at={outage.sinceUnixMs} />}
       </p>
       <p className="font-medium">{cause ?? detail}</p>
       {nextStep !== null && <Prose className="block text-dim" text={nextStep} />}

@@ -8,14 +8,14 @@ import { describeLimit } from '../../../../cluster-node/shared/contract/clients/
 import { activeLimitsIn } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { faultName } from '../../../../cluster-node/shared/contract/faults/fault.ts';
 import { type ClusterView, mayBeActiveFault } from '../../../../electron/contract/model.ts';
+import { OutageSince } from '../../../dialogs/outage/outage-band.tsx';
 import {
-  unfinishedChangeActions,
   type RecommendedAction,
   recommendedActionFor,
+  unfinishedChangeActions,
 } from '../../../dialogs/outage/recommended-action.ts';
-import { OutageSince } from '../../../dialogs/outage/outage-band.tsx';
-import { isTrialDown, RestartTrial } from '../../../dialogs/outage/restart-trial.tsx';
 import { RemedyButtons } from '../../../dialogs/outage/remedy-buttons.tsx';
+import { isTrialDown, RestartTrial } from '../../../dialogs/outage/restart-trial.tsx';
 import { useOutage } from '../../../live/outages.ts';
 import { useHealth } from '../../../live/shown-health.ts';
 import { formatRoute } from '../../../route/route.ts';
@@ -78,7 +78,7 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
         >
           {health.headline}
         </b>
-        {outage?.isWitnessed && (
+        {outage?.isStartKnown && (
           <span className="max-[1199px]:hidden">
             <OutageSince at={outage.sinceUnixMs} />
           </span>
