@@ -60,3 +60,19 @@ test.each([
   expect(await afterStart('killed')).toEqual(loop);
   expect(await afterStart('stopped')).toBeUndefined();
 });
+
+test.each([
+  ['requested', 3],
+  ['KILL', 4],
+  ['0', undefined],
+])('two crashes, the exit "%s" and a start that crashes are a crash loop of %s', async (status, count) => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'crashes-'));
+  mkdirSync(recorderFolder(dataDir));
+  let history: CrashHistory | undefined;
+  for (const statuses of [['KILL'], ['KILL'], [status, 'ABRT']]) {
+    for (const one of statuses) logExit(join(dataDir, 'exits'), { atUnixMs: 60_000, status: one });
+    history = new CrashHistory({ dataDir, firstStartPath: join(dataDir, 'born.json') }, () => 60_000);
+    await history.noteStart({ way: 'killed', text: 'was killed', agoMs: 200 }, { wasInjected: false });
+  }
+  expect(history?.repeated()?.count).toBe(count);
+});

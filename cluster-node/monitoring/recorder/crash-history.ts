@@ -82,8 +82,9 @@ function withNewCrashes(
   });
   if (ofServing !== undefined && whileStarting.length > 0) {
     // The flight record's last run may be one of those starts.
-    const wasStopped = ofServing.status === 'requested' || ofServing.status === String(nodeExitCodes.stopped);
-    return [...(wasStopped ? [] : [...stored, { atUnixMs: ofServing.atUnixMs, text: 'crashed' }]), ...whileStarting];
+    if (ofServing.status === String(nodeExitCodes.stopped)) return whileStarting;
+    const whileServing = ofServing.status === 'requested' ? [] : [{ atUnixMs: ofServing.atUnixMs, text: 'crashed' }];
+    return [...stored, ...whileServing, ...whileStarting];
   }
   if (lastRun === undefined) return stored;
   if (!isCrash(lastRun)) return [];
