@@ -9,7 +9,9 @@ export type ClusterDialog =
   | 'timeouts'
   | 'settings'
   | 'backupSchedule'
+  | 'backupDestination'
   | 'recordChanges'
+  | 'proxy'
   | 'apply'
   | 'file'
   | 'rotate'
@@ -146,6 +148,7 @@ export const navDestinations: readonly NavDestination[] = [
   {
     label: 'Change the backup destination',
     tab: 'backups',
+    dialog: 'backupDestination',
     words: 's3 bucket encryption',
     remedies: ['giveS3Ca', 'giveS3Login'],
   },
@@ -186,8 +189,8 @@ export const navDestinations: readonly NavDestination[] = [
     words: 'database full nospace increase',
     remedies: ['raiseQuota'],
   },
-  { label: 'Record changes', tab: 'settings', dialog: 'settings', remedies: ['recordChanges'] },
-  { label: 'Set the proxy', tab: 'settings', words: 'http', remedies: ['setProxy'] },
+  { label: 'Record changes', tab: 'settings', dialog: 'recordChanges', remedies: ['recordChanges'] },
+  { label: 'Set the proxy', tab: 'settings', dialog: 'proxy', words: 'http', remedies: ['setProxy'] },
   { label: 'Change the timeouts', tab: 'settings', dialog: 'timeouts', words: 'heartbeat election' },
   {
     label: 'Restart all nodes',

@@ -8,7 +8,8 @@ import { RotateDialog } from './access/rotate-dialog.tsx';
 import { BackupDialog } from './backups/backup-dialog.tsx';
 import { CheckDialog } from './backups/check-dialog.tsx';
 import { RestoreFileDialog } from './backups/restore-dialog.tsx';
-import { BackupScheduleDialog } from './backups/schedule-card.tsx';
+import { BackupDestinationDialog, BackupScheduleDialog } from './backups/schedule-card.tsx';
+import { ProxyDialog } from './settings/alert-dialogs.tsx';
 import { RestartDialog } from './settings/restart-dialog.tsx';
 import { ApplyDialog, RecordChangesDialog, SettingsDialog, TimeoutsDialog } from './settings/settings-dialog.tsx';
 
@@ -18,7 +19,9 @@ const dialogs = {
   settings: SettingsDialog,
   backupSchedule: (props: ClusterDialogProps) => <BackupScheduleDialog {...props} turnsOn />,
   backupRetention: BackupScheduleDialog,
+  backupDestination: BackupDestinationDialog,
   recordChanges: RecordChangesDialog,
+  proxy: ProxyDialog,
   apply: ApplyDialog,
   file: ClusterFileDialog,
   rotate: RotateDialog,

@@ -5,19 +5,19 @@ import type { ClusterView } from '../../../../electron/contract/model.ts';
 import {
   describeActiveSchedule,
   describeSchedule,
-  RETENTION_FORMATS,
-  parseRetention,
   formatRetention,
+  parseRetention,
+  RETENTION_FORMATS,
   takesBackups,
 } from '../../../../electron/contract/scheduled-backups.ts';
 import { readSetting, settingTexts } from '../../../../electron/contract/settings.ts';
-import { RecipientsField, parseAgeRecipients } from '../../../dialogs/backup/recipients-field.tsx';
+import { parseAgeRecipients, RecipientsField } from '../../../dialogs/backup/recipients-field.tsx';
 import {
-  isS3Location,
-  s3LoginFromForm,
   EMPTY_S3_LOGIN,
+  isS3Location,
   S3Fields,
   type S3LoginForm,
+  s3LoginFromForm,
 } from '../../../dialogs/backup/s3-fields.tsx';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { type ClusterDialogProps, openClusterDialog } from '../../../dialogs/requests.ts';
@@ -32,7 +32,6 @@ import { useForm } from '../../../ui/use-form.ts';
 export function ScheduleCard({ cluster }: { cluster: ClusterView }) {
   const { clusterId, backups = { settings: {} } } = cluster;
   const isOn = takesBackups(backups);
-  const [isOpen, setOpen] = useState(false);
   const buttons = (
     <span className="flex gap-1.5">
       <Button
@@ -49,7 +48,7 @@ export function ScheduleCard({ cluster }: { cluster: ClusterView }) {
           Retention…
         </Button>
       )}
-      <Button needsEngine size="sm" onClick={() => setOpen(true)}>
+      <Button needsEngine size="sm" onClick={() => openClusterDialog('backupDestination', clusterId)}>
         Destination…
       </Button>
     </span>
@@ -63,7 +62,6 @@ export function ScheduleCard({ cluster }: { cluster: ClusterView }) {
         <PendingSettingsNotice clusterId={clusterId} what={describeSchedule(backups.notApplied)} />
       )}
       {backups.warning && <p className="mt-2 text-warn [overflow-wrap:anywhere]">{backups.warning}</p>}
-      {isOpen && <DestinationDialog cluster={cluster} onClose={() => setOpen(false)} />}
     </Card>
   );
 }
@@ -111,7 +109,7 @@ export function BackupScheduleDialog({ cluster, onClose, turnsOn }: ClusterDialo
 }
 
 /** Sets where scheduled backups are sent, and who can read them. */
-function DestinationDialog({ cluster, onClose }: ClusterDialogProps) {
+export function BackupDestinationDialog({ cluster, onClose }: ClusterDialogProps) {
   const { recipients: keys = [], store: before } = cluster.backups?.settings ?? {};
   const savedLogin: S3LoginForm =
     before?.kind === 's3' ? { ...EMPTY_S3_LOGIN, ...before, ca: before.ca ?? '' } : EMPTY_S3_LOGIN;

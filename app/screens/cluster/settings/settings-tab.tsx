@@ -1,5 +1,4 @@
 /** The settings of a cluster, and its restart. Each opens a dialog first. */
-import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { describeProxy } from '../../../../electron/contract/proxy.ts';
 import { pendingSettingsOf, settingTexts } from '../../../../electron/contract/settings.ts';
@@ -10,14 +9,12 @@ import { useStore } from '../../../state/store.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { ValueActionRow } from '../../../ui/value-action-row.tsx';
-import { ProxyDialog } from './alert-dialogs.tsx';
 import { SharedRecordView } from './shared-record.tsx';
 
 const IRREVERSIBLE =
   'You cannot downgrade this cluster to Synod 0.1.1 or earlier: it has accepted a write that is too large for those releases (for example, over 1.5 MiB).';
 
 export function SettingsTab({ cluster }: { cluster: ClusterView }) {
-  const [isProxyOpen, setProxyOpen] = useState(false);
   const { clusterId, lastApplied: applied = cluster } = cluster;
   const notApplied = pendingSettingsOf(cluster);
   // Without the key of the other authority, a replacement can only be finished.
@@ -97,10 +94,9 @@ export function SettingsTab({ cluster }: { cluster: ClusterView }) {
             verb="Change"
             said={cluster.proxy ? describeProxy(cluster.proxy) : 'None'}
             testId="maintain-proxy"
-            onClick={() => setProxyOpen(true)}
+            onClick={() => openClusterDialog('proxy', clusterId)}
           />
         </ul>
-        {isProxyOpen && <ProxyDialog cluster={cluster} onClose={() => setProxyOpen(false)} />}
       </Card>
       <Card title="Maintenance" aside={buttons} testId="shared-card">
         <SharedRecordView cluster={cluster} />

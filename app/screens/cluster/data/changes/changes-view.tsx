@@ -27,7 +27,7 @@ import { useDebounced } from '../use-debounced.ts';
 import { ActivityChart, bucketMsOf } from './activity-chart.tsx';
 import { ChangeSentence, ChangeTable } from './change-table.tsx';
 import { ChangesBar } from './changes-bar.tsx';
-import { parseChangeFilter, isFiltered, emptyChangeFilter, patternsProblem } from './filter.ts';
+import { emptyChangeFilter, isFiltered, parseChangeFilter, patternsProblem } from './filter.ts';
 import { UndoButton } from './undo-button.tsx';
 import { UndoDialog } from './undo-dialog.tsx';
 import type { UndoSelection } from './undo-form.tsx';
@@ -188,7 +188,7 @@ function NotRecording({ cluster }: { cluster: ClusterView }) {
           ? '“Record changes” is turned on, but the nodes do not have this setting yet. Review the plan to apply it.'
           : 'To record the time and author, turn on “Record changes”.'}
       </p>
-      <Button needsEngine size="sm" onClick={() => openClusterDialog(isPending ? 'apply' : 'settings', clusterId)}>
+      <Button needsEngine size="sm" onClick={() => openClusterDialog(isPending ? 'apply' : 'recordChanges', clusterId)}>
         {isPending ? 'Review the plan…' : 'Change the setting…'}
       </Button>
     </div>
