@@ -7,7 +7,7 @@ import { type ClusterView, formatBallot, type NodeSample, type NodeView } from '
 import { openActionDialog, openDialog } from '../../../dialogs/requests.ts';
 import { fleetStore, useHosts } from '../../../live/fleet.ts';
 import { lastKnownNodeState } from '../../../live/last-known.ts';
-import { useNodeState, nodeRowBackground } from '../../../live/node-state.ts';
+import { nodeRowBackground, useNodeState } from '../../../live/node-state.ts';
 import { goTo } from '../../../route/router.ts';
 import { useEngineConnected } from '../../../state/connection.ts';
 import { openTerminal } from '../../../terminal/open-terminals.ts';
@@ -18,6 +18,7 @@ import { Menu, MenuItem } from '../../../ui/menu.tsx';
 import { paxosTermTooltips } from '../../../words/etcd-names.ts';
 import { formatAge, formatCount } from '../../../words/format.ts';
 import { describeLag } from '../../../words/lag.ts';
+import { isolateAction } from '../isolate-action.ts';
 import { NodeName, NodeStateCell } from '../node-cells.tsx';
 import { nodeNameOf } from '../node-name.ts';
 import { isNodeDown } from '../topology/links.ts';
@@ -102,7 +103,7 @@ export function NodeRow({ node, cluster }: { node: NodeView; cluster: ClusterVie
         </>
       ))}
       <td className="pr-3.5">
-        <NodeActions node={node} clusterId={cluster.clusterId} />
+        <NodeActions node={node} cluster={cluster} />
       </td>
     </tr>
   );
@@ -120,7 +121,8 @@ function Process({ node, state }: { node: NodeView; state: NonNullable<NodeView[
 }
 
 /** Actions on a node. Changes open a preview first, which also shows why an action would be refused. */
-function NodeActions({ node, clusterId }: { node: NodeView; clusterId: string }) {
+function NodeActions({ node, cluster }: { node: NodeView; cluster: ClusterView }) {
+  const { clusterId, nodes } = cluster;
   const { nodeId, name, hostId } = node;
   const stopped = node.condition === 'stopped' || node.service?.state === 'failed';
   const item = (verb: string, onClick: () => void) => ({
@@ -151,7 +153,7 @@ function NodeActions({ node, clusterId }: { node: NodeView; clusterId: string })
           {...item('failover', () => openActionDialog({ kind: 'failover', clusterId, target: nodeId }))}
           disabled={node.condition !== 'follower'}
         >
-          Make leader…
+          Fail over to {name}…
         </MenuItem>
         <MenuItem {...item('restart', request('nodeRestart'))}>Restart…</MenuItem>
         {!stopped && <MenuItem {...item('stop', request('nodeStop'))}>Stop…</MenuItem>}
@@ -161,6 +163,9 @@ function NodeActions({ node, clusterId }: { node: NodeView; clusterId: string })
           >
             Pause…
           </MenuItem>
+        )}
+        {nodes.length > 1 && (
+          <MenuItem {...item('isolate', () => openActionDialog(isolateAction(node, cluster)))}>Isolate…</MenuItem>
         )}
         <MenuItem
           onClick={() => goTo({ screen: 'cluster', clusterId, tab: 'journal', nodeId })}

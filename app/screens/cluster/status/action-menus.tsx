@@ -1,18 +1,17 @@
 /** The menu in the head of a cluster's screen. Each action opens a preview first. */
 import { ChevronDown } from 'lucide-react';
-import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { Action } from '../../../../electron/contract/actions.ts';
 import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
-import { isolateMember } from '../../../../electron/shared/partitions.ts';
 import { openActionDialog } from '../../../dialogs/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { NodeCondition } from '../../../ui/condition.tsx';
 import { Menu, MenuItem } from '../../../ui/menu.tsx';
 import { openedRunbook } from '../../../ui/runbook-link.tsx';
 import { Swatch } from '../../../ui/swatch.tsx';
+import { isolateAction } from '../isolate-action.ts';
 
-export function ClusterMenu({ cluster: { clusterId, name, nodes, quorum } }: { cluster: ClusterView }) {
-  const slots = nodes.map(({ memberSlot }) => memberSlot);
+export function ClusterMenu({ cluster }: { cluster: ClusterView }) {
+  const { clusterId, name, nodes, quorum } = cluster;
   const item = (verb: string, node: NodeView, action: Action) => (
     <MenuItem needsEngine key={node.nodeId} onClick={() => openActionDialog(action)}>
       <Swatch memberSlot={node.memberSlot} />
@@ -34,11 +33,7 @@ export function ClusterMenu({ cluster: { clusterId, name, nodes, quorum } }: { c
         .filter(canLead)
         .map((node) => item('Fail over to', node, { kind: 'failover', clusterId, target: node.nodeId }))}
       <hr className="my-1 first:hidden [hr+&]:hidden" />
-      {nodes.length > 1 &&
-        nodes.map((node) => {
-          const links = isolateMember(node.memberSlot, slots);
-          return item('Isolate', node, { kind: 'partition', clusterId, links, ttlMs: faultTtl.usual });
-        })}
+      {nodes.length > 1 && nodes.map((node) => item('Isolate', node, isolateAction(node, cluster)))}
       <hr className="my-1 first:hidden [hr+&]:hidden" />
       <MenuItem onClick={() => openedRunbook.set('no-quorum')}>Runbooks…</MenuItem>
       <MenuItem
