@@ -57,7 +57,7 @@ function Quota({ cluster, href }: FigureProps) {
 
 function LastBackup({ cluster: { clusterId, backups: scheduled }, href }: FigureProps) {
   const { data: backups } = useBackups(clusterId);
-  const { lastAtUnixMs, trouble, loss } = scheduled ?? {};
+  const { lastAtUnixMs, trouble } = scheduled ?? {};
   const isOn = takesBackups(scheduled);
   const byHand = backups?.find(({ isThere, isCutOff }) => isThere && !isCutOff);
   const isLater = lastAtUnixMs != null && lastAtUnixMs > (byHand?.createdAtUnixMs ?? 0);
@@ -66,7 +66,7 @@ function LastBackup({ cluster: { clusterId, backups: scheduled }, href }: Figure
   const none = isOn ? 'yet' : backups?.length === 0 ? 'by this console' : 'still available';
   const usual = last === undefined ? none : last.isKnownOnly ? 'may be stale' : '';
   const problem = trouble?.condition === 'backupFailed' ? 'failing' : 'overdue';
-  const note = loss?.kind === 'everything' && loss.cause === 'ownDisk' ? 'not off-host' : trouble ? problem : usual;
+  const note = trouble ? problem : usual;
   return (
     <KeyFigure term="Last backup" href={href} note={note} tone={trouble ? 'warn' : undefined}>
       {isUnknown ? null : last === undefined ? 'none' : <TimeAgo at={last.createdAtUnixMs} />}
