@@ -3,7 +3,7 @@ import { useMemo } from 'react';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import { useEngineConnected } from '../state/connection.ts';
 import { useStore } from '../state/store.ts';
-import { formatClock } from '../words/format.ts';
+import { formatTimestamp } from '../words/format.ts';
 import { fleetStore } from './fleet.ts';
 
 export function useHealth(cluster: ClusterView): ClusterView['health'] {
@@ -17,7 +17,7 @@ export function useHealth(cluster: ClusterView): ClusterView['health'] {
         : {
             level: 'unknown',
             headline: "Unknown: the console's engine does not respond.",
-            detail: `Last known at ${formatClock(knownAt)}: ${health.headline} ${health.detail}`,
+            detail: `Last known at ${formatTimestamp(knownAt)}: ${health.headline} ${health.detail}`,
           },
     [reached, health, knownAt],
   );

@@ -1,10 +1,10 @@
 import { Unplug } from 'lucide-react';
 import { fleetStore } from '../live/fleet.ts';
 import { toLocalTime, useNow } from '../state/clock.ts';
-import { type EngineConnection, connection, reconnectNow } from '../state/connection.ts';
+import { connection, type EngineConnection, reconnectNow } from '../state/connection.ts';
 import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
-import { formatAge, formatClock } from '../words/format.ts';
+import { formatAge, formatTimestamp } from '../words/format.ts';
 
 /** Warns that the engine does not answer and the shown data is old. */
 export function ConnectionNotice() {
@@ -26,7 +26,7 @@ export function ConnectionNotice() {
             : 'The console has lost the connection to its engine.'}
         </b>{' '}
         <span className="text-dim">
-          {knownAt === null ? 'There is no data yet. ' : `Showing the state as of ${formatClock(knownAt)}. `}
+          {knownAt === null ? 'There is no data yet. ' : `Showing the state as of ${formatTimestamp(knownAt)}. `}
           The engine is the process that connects the console to your hosts. Your clusters do not depend on it.
         </span>
       </p>

@@ -8,7 +8,7 @@ import {
 } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { HostHealthSummary } from '../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
-import { formatClock } from '../../words/format.ts';
+import { formatTimestamp } from '../../words/format.ts';
 import { loginProblemOf } from '../../words/login-problem.ts';
 
 export interface HostVerdict {
@@ -66,7 +66,7 @@ function unreached(host: HostVerdictInput['host'], nowUnixMs: number): HostVerdi
 
 function lastHeard({ sampledAtUnixMs, lastKnown }: HostVerdictInput['host']): string {
   const atUnixMs = sampledAtUnixMs ?? lastKnown?.atUnixMs ?? null;
-  return atUnixMs === null ? '' : ` Last response at ${formatClock(atUnixMs)}.`;
+  return atUnixMs === null ? '' : ` Last response at ${formatTimestamp(atUnixMs)}.`;
 }
 
 function unknown(why: string): HostVerdict {

@@ -4,11 +4,11 @@ import { openActionDialog } from '../../../dialogs/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
+import { Collapsible } from '../../../ui/collapsible.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Countdown, UnknownValue } from '../../../ui/figures.tsx';
-import { Collapsible } from '../../../ui/collapsible.tsx';
 import { Swatch } from '../../../ui/swatch.tsx';
-import { formatClock, formatCount } from '../../../words/format.ts';
+import { formatCount, formatTimestamp } from '../../../words/format.ts';
 
 /** One drill can leave a dozen ended faults, which would fill the page. */
 const ENDED_SHOWN = 2;
@@ -43,7 +43,7 @@ function Fault({ fault, cluster }: { fault: FaultView; cluster: ClusterView }) {
         <b className={cn('font-semibold', holding && 'text-fault')}>{stateOf(fault)}</b>
         <span className="name min-w-0">{fault.title}</span>
         <span className="whitespace-nowrap text-faint" title={fault.faultId}>
-          {formatClock(fault.injectedAtUnixMs)}
+          {formatTimestamp(fault.injectedAtUnixMs)}
         </span>
         {holding && (
           <span className="ml-auto flex items-center gap-3">

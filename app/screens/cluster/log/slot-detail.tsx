@@ -19,9 +19,9 @@ import { Age, UnknownValue } from '../../../ui/figures.tsx';
 import { nodeColour } from '../../../ui/node-colour.ts';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { Table } from '../../../ui/table.tsx';
-import { formatClock, formatCount, formatDateTime } from '../../../words/format.ts';
-import { slotMarkOf, slotMarkLabels } from './mark.ts';
-import { SlotVerdictMark, slotVerdictLabels, SlotMark } from './slot-mark.tsx';
+import { formatCount, formatTimestamp } from '../../../words/format.ts';
+import { slotMarkLabels, slotMarkOf } from './mark.ts';
+import { SlotMark, SlotVerdictMark, slotVerdictLabels } from './slot-mark.tsx';
 
 /** An open slot may be chosen at any time, so it is read more often. */
 const REFRESH_MS = { open: 2000, chosen: 15_000 };
@@ -81,8 +81,8 @@ function When({ detail: { decidedBetween, row } }: { detail: SlotDetail }) {
   const { afterUnixMs, byUnixMs } = decidedBetween;
   return (
     <p className="text-dim">
-      Committed {afterUnixMs === null ? 'before' : `between ${formatClock(afterUnixMs)} and`} {formatClock(byUnixMs)} on{' '}
-      {formatDateTime(byUnixMs).slice(0, 10)}, according to the metrics that this console collected.
+      Committed {afterUnixMs === null ? 'before' : `between ${formatTimestamp(afterUnixMs)} and`}{' '}
+      {formatTimestamp(byUnixMs)}, according to the metrics that this console collected.
     </p>
   );
 }

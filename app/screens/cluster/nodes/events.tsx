@@ -1,9 +1,9 @@
 import type { TimelineEvent } from '../../../../electron/contract/timeline-event.ts';
 import { useEvents } from '../../../live/events.ts';
-import { EventIcon } from '../../../ui/event-icon.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
+import { EventIcon } from '../../../ui/event-icon.tsx';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
-import { formatClock } from '../../../words/format.ts';
+import { formatClock, formatDay } from '../../../words/format.ts';
 
 export function ClusterEvents({ clusterId }: { clusterId: string }) {
   return (
@@ -34,9 +34,9 @@ function EventList({ clusterId }: { clusterId: string }) {
 
 function EventLine({ event }: { event: TimelineEvent }) {
   return (
-    <li className="grid grid-cols-[92px_18px_1fr] items-baseline gap-x-1 py-[3px] text-dim">
-      <time className="font-mono text-xs" dateTime={new Date(event.atUnixMs).toISOString()}>
-        {formatClock(event.atUnixMs, true)}
+    <li className="grid grid-cols-[auto_18px_1fr] items-baseline gap-x-1 py-[3px] text-dim">
+      <time className="min-w-[20ch] font-mono text-xs" dateTime={new Date(event.atUnixMs).toISOString()}>
+        {formatDay(event.atUnixMs)} {formatClock(event.atUnixMs, true)}
       </time>
       <EventIcon level={event.level} />
       <span>
