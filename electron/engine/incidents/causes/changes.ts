@@ -2,14 +2,14 @@
 import type { SignalChange } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import {
-  maxSumRun,
-  itemsDuring,
-  periodEndingAt,
   episodesOf,
+  itemsDuring,
+  maxSumRun,
+  overlapMs,
+  periodEndingAt,
   periodMs,
   periodsOverlap,
   toPeriod,
-  overlapMs,
 } from '../../../shared/periods.ts';
 import { highest, median, quantile } from '../../../shared/statistics.ts';
 import type { NamedCause } from './cause.ts';
@@ -71,8 +71,7 @@ function baselineSteps<Step extends Period>(earlier: Step[], steps: Step[], effe
 function shiftOf(
   node: NodeFacts,
   signal: MetricSignal,
-  period: Period,
-  effect: Period | null = null,
+  { period, effect = null }: { readonly period: Period; readonly effect?: Period | null },
 ): SignalShift | null {
   const measured = (whole: Period) =>
     stepsOf(whole).flatMap((step) => {
@@ -108,7 +107,7 @@ export function findSignalShifts(facts: IndexedFacts, effect: Period | null): Si
   return metricSignals
     .flatMap((signal) => {
       const [first, ...rest] = facts.nodes
-        .flatMap((node) => shiftOf(node, signal, period, effect) ?? [])
+        .flatMap((node) => shiftOf(node, signal, { period, effect }) ?? [])
         .sort((a, b) => b.score - a.score);
       if (first === undefined) return [];
       const similar = rest.filter(({ score }) => 2 * score >= first.score);
@@ -126,7 +125,9 @@ const isStrongShift = ({ score }: Pick<SignalShift, 'score'>) => score >= STRONG
 export function hasStrongShift({ nodes }: IndexedFacts, signal: MetricSignal, event: Period): boolean {
   const sustainedMs = signal.role === 'source' ? SUSTAINED_MS / 2 : SUSTAINED_MS;
   const weight = Math.min(1, periodMs(event) / sustainedMs);
-  return nodes.some((node) => isStrongShift({ score: weight * (shiftOf(node, signal, toPeriod(event))?.score ?? 0) }));
+  return nodes.some((node) =>
+    isStrongShift({ score: weight * (shiftOf(node, signal, { period: toPeriod(event) })?.score ?? 0) }),
+  );
 }
 
 /** Only a lack of CPU is normal on some hosts. */
