@@ -9,26 +9,26 @@ import { useFaultPeriods } from '../live/fault-periods.ts';
 import { fleetStore } from '../live/fleet.ts';
 import { incidentsStore } from '../live/incidents/incidents.ts';
 import { useChartMarks } from '../live/marks.ts';
-import { selectedTimeIn, type PeriodChoice, parsePeriodChoice } from '../live/period-choice.ts';
+import { type PeriodChoice, parsePeriodChoice, selectedTimeIn } from '../live/period-choice.ts';
 import { type Recording, useRecording } from '../live/recording.ts';
 import { useRouteQuery } from '../route/router.ts';
 import { useDerivedFromNow } from '../state/clock.ts';
 import { useStore } from '../state/store.ts';
-import { trimBeforeCreation, seriesStartTime } from './trim-before-creation.ts';
 import {
-  ChartSubjectContext,
   ChartControlsContext,
+  ChartSubjectContext,
   ComparisonPeriodContext,
-  IncidentOverlayContext,
   hoveredTime,
+  IncidentOverlayContext,
   RecordingContext,
 } from './chart-context.ts';
 import { Crosshair, CrosshairKeys } from './crosshair.tsx';
 import { EventLane } from './event-lane.tsx';
-import { NodeLegend } from './legend.tsx';
 import { leaderSeriesKeys } from './leader-terms.ts';
+import { NodeLegend } from './legend.tsx';
 import { ZonedTimeAxis } from './time-axis-row.tsx';
 import { TimeBar } from './time-bar.tsx';
+import { seriesStartTime, trimBeforeCreation } from './trim-before-creation.ts';
 import { isolatedLineGroup } from './use-chart.ts';
 
 /** For a new cluster, the requested period grows in steps of this size. */
@@ -55,8 +55,8 @@ export function ChartPanel(props: ChartPanelProps) {
   const { subject, clusterId, members, lanes, children } = props;
   const query = useRouteQuery();
   const choice = useMemo(() => parsePeriodChoice(query), [query]);
-  const inquiry = useContext(IncidentOverlayContext);
-  const bundle = inquiry?.bundle ?? null;
+  const overlay = useContext(IncidentOverlayContext);
+  const bundle = overlay?.bundle ?? null;
   const live = bundle === null ? clusterId : null;
   const loading = useHistoryCoverage(live !== null).data?.find((one) => one.clusterId === live)?.loading ?? none;
   const { recording, earlier } = useRecordings(props, choice, JSON.stringify(loading));
@@ -67,7 +67,7 @@ export function ChartPanel(props: ChartPanelProps) {
   useSelections(selectedTimeIn(query));
   const [liveFaults, liveMarks] = [useFaultPeriods(live, recording), useChartMarks(live)];
   const { faults = liveFaults, marks = liveMarks } = bundle ?? {};
-  const [known, happenings] = [useStore(incidentsStore), inquiry?.happenings];
+  const [known, happenings] = [useStore(incidentsStore), overlay?.happenings];
   const about = useMemo(() => {
     const notes = (happenings?.notes ?? []).map(({ text, atUnixMs }) => ({
       title: `Note: ${text}`,
@@ -107,10 +107,10 @@ export function ChartPanel(props: ChartPanelProps) {
               {recording.notice}
             </p>
           )}
-          {inquiry === null && recording && <Resolution recording={recording} />}
+          {overlay === null && recording && <Resolution recording={recording} />}
           <ChartControlsContext value={controls}>
             <ComparisonPeriodContext value={earlier}>
-              {inquiry?.proof}
+              {overlay?.proof}
               {children}
             </ComparisonPeriodContext>
           </ChartControlsContext>

@@ -5,14 +5,14 @@
 import { type KeyboardEvent, type PointerEvent, type ReactNode, useContext, useState } from 'react';
 import { formatDuration, roundDuration } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../electron/contract/period.ts';
-import { periodQueryParams, fixedPeriodChoice, selectedTimeIn } from '../live/period-choice.ts';
+import { fixedPeriodChoice, periodQueryParams, selectedTimeIn } from '../live/period-choice.ts';
 import { currentQuery, goToQuery } from '../route/router.ts';
 import { createStore, useStore } from '../state/store.ts';
 import { formatClock, formatDay } from '../words/format.ts';
-import { IncidentOverlayContext, hoveredTime, useShownRecording } from './chart-context.ts';
+import { hoveredTime, IncidentOverlayContext, useShownRecording } from './chart-context.ts';
 import { useEventSpans } from './event-lane.tsx';
 import type { TimelineSpan } from './spans.tsx';
-import { formatAxisTime, axisPercentAt, positionOnAxis } from './time-axis.ts';
+import { axisPercentAt, formatAxisTime, positionOnAxis } from './time-axis.ts';
 
 /** A drag shorter than this share of the axis counts as a click. */
 const LEAST_DRAG = 0.01;
@@ -26,12 +26,12 @@ const between = (a: number, b: number): Period => ({ fromUnixMs: Math.min(a, b),
 
 /** Returns the function that ends a selection at a given time. */
 function useSelectionEnd({ fromUnixMs, toUnixMs }: Period): (atUnixMs: number) => void {
-  const inquiry = useContext(IncidentOverlayContext);
+  const overlay = useContext(IncidentOverlayContext);
   return (to) => {
     const from = anchor.get() ?? to;
     if (Math.abs(to - from) > (toUnixMs - fromUnixMs) * LEAST_DRAG)
       goToQuery(periodQueryParams(fixedPeriodChoice(between(from, to))));
-    else inquiry?.onPick(to);
+    else overlay?.onPick(to);
     anchor.set(null);
   };
 }

@@ -4,15 +4,15 @@ import { ChevronLeft, ChevronRight, Pause, Play, ZoomIn, ZoomOut } from 'lucide-
 import { memo, type RefObject, useContext, useEffect } from 'react';
 import type { Period } from '../../electron/contract/period.ts';
 import {
+  defaultPeriodChoice,
+  fixedPeriodChoice,
+  type PeriodChoice,
   periodChoiceAround,
   periodChoiceNotice,
   periodQueryParams,
-  fixedPeriodChoice,
   recentPeriodPresets,
-  type PeriodChoice,
   resolvePeriod,
   shiftPeriod,
-  defaultPeriodChoice,
   zoomPeriod,
 } from '../live/period-choice.ts';
 import type { Recording } from '../live/recording.ts';
@@ -24,7 +24,7 @@ import { Button } from '../ui/button.tsx';
 import { IconAction } from '../ui/icon-action.tsx';
 import { SegmentedControl } from '../ui/segmented.tsx';
 import { formatAge, formatClock, formatDate, formatDay } from '../words/format.ts';
-import { IncidentOverlayContext, hoveredTime } from './chart-context.ts';
+import { hoveredTime, IncidentOverlayContext } from './chart-context.ts';
 import { GoToTime } from './go-to-time.tsx';
 
 /** An older day is shown with its year. */
@@ -42,9 +42,9 @@ export const TimeBar = memo(function TimeBar(props: {
   latest: RefObject<Recording | null>;
 }) {
   const { choice, clusterId, isLoading, latest } = props;
-  const inquiry = useContext(IncidentOverlayContext);
+  const overlay = useContext(IncidentOverlayContext);
   const linkTo = useLinkAtTime();
-  const now = () => inquiry?.bundle?.toUnixMs ?? engineNow();
+  const now = () => overlay?.bundle?.toUnixMs ?? engineNow();
   useEffect(() => {
     if (choice.kind === 'latest') lastLatest.set(choice);
   }, [choice]);
@@ -52,7 +52,7 @@ export const TimeBar = memo(function TimeBar(props: {
   // The page of incidents shows its table if the address has no period.
   const showLatest = (lengthMs: number) =>
     go(
-      inquiry === null
+      overlay === null
         ? { kind: 'latest', lengthMs }
         : fixedPeriodChoice({ fromUnixMs: now() - lengthMs, toUnixMs: now() }),
     );
@@ -63,7 +63,7 @@ export const TimeBar = memo(function TimeBar(props: {
   return (
     <>
       <h2 className="sr-only">Over time</h2>
-      {!inquiry?.bundle && (
+      {!overlay?.bundle && (
         <SegmentedControl
           label="Latest"
           value={choice.kind === 'latest' ? choice.lengthMs : 0}
@@ -97,9 +97,9 @@ export const TimeBar = memo(function TimeBar(props: {
           <Pause aria-hidden className="size-3.5" /> Pause
         </Button>
       ) : (
-        <PausedPeriod choice={choice} onResume={inquiry === null ? () => go(lastLatest.get()) : null} />
+        <PausedPeriod choice={choice} onResume={overlay === null ? () => go(lastLatest.get()) : null} />
       )}
-      {choice.kind === 'fixed' && clusterId !== null && inquiry === null && (
+      {choice.kind === 'fixed' && clusterId !== null && overlay === null && (
         <a className="text-xs text-accent underline" href={linkTo({ screen: 'incidents', clusterId })}>
           Explain this period
         </a>

@@ -6,7 +6,7 @@ import type { ValuePeriod } from '../../live/rows.ts';
 import { nodeColour } from '../../ui/node-colour.ts';
 import { ChartSubjectContext, IncidentOverlayContext, useShownRecording } from '../chart-context.ts';
 import { useEventSpans } from '../event-lane.tsx';
-import { type LeaderTerm, leaderTermsIn, availabilityPeriodsIn } from '../leader-terms.ts';
+import { availabilityPeriodsIn, type LeaderTerm, leaderTermsIn } from '../leader-terms.ts';
 import { StateRibbon } from '../ribbon.tsx';
 import { positionOnAxis } from '../time-axis.ts';
 
@@ -26,7 +26,7 @@ const SAMPLING_MS = 3000;
 
 /** Each incident underlines its period, and links to its page. */
 export const AvailabilityLane = memo(function AvailabilityLane({ clusterId }: { clusterId: string }) {
-  const [axis, events, inquiry] = [useShownRecording(), useEventSpans(), useContext(IncidentOverlayContext)];
+  const [axis, events, overlay] = [useShownRecording(), useEventSpans(), useContext(IncidentOverlayContext)];
   return (
     <StateRibbon
       name="Availability"
@@ -40,7 +40,7 @@ export const AvailabilityLane = memo(function AvailabilityLane({ clusterId }: { 
             incident && (
               <a
                 key={`${period.fromUnixMs} ${text}`}
-                href={inquiry === null ? incidentUrl(incident) : undefined}
+                href={overlay === null ? incidentUrl(incident) : undefined}
                 title={text}
                 className="absolute inset-y-0 min-w-2 bg-clip-content py-[3px] hover:py-px"
                 style={{ ...positionOnAxis(period, axis), backgroundColor: colour }}

@@ -2,12 +2,12 @@
 import { useContext, useMemo } from 'react';
 import type { IncidentBundle } from '../../../electron/contract/bundle.ts';
 import type { IncidentExplanation, PostMortem } from '../../../electron/contract/causes.ts';
-import type { PeriodActivity, ClusterOutline } from '../../../electron/contract/incidents.ts';
+import type { ClusterOutline, PeriodActivity } from '../../../electron/contract/incidents.ts';
 import { reportIn } from '../../../electron/shared/post-mortem.ts';
 import {
+  hoveredTime,
   type IncidentOverlay,
   IncidentOverlayContext,
-  hoveredTime,
   RecordingContext,
   useShownRecording,
 } from '../../charts/chart-context.ts';
@@ -18,11 +18,11 @@ import { ChartsOfHost } from '../../charts/host-charts.tsx';
 import { ChartGrid } from '../../charts/time-chart.tsx';
 import type { ChartSpec } from '../../charts/use-chart.ts';
 import { periodDistanceMs } from '../../live/bundle.ts';
-import { seriesValueAt, type SampleRow, rowAt, columnsToRows } from '../../live/rows.ts';
+import { columnsToRows, rowAt, type SampleRow, seriesValueAt } from '../../live/rows.ts';
 import { goToQuery, useLinkAtTime } from '../../route/router.ts';
 import { useStore } from '../../state/store.ts';
 import { SegmentedControl } from '../../ui/segmented.tsx';
-import { periodUrl, comparisonOptions, selectTime, useIncidentSelection } from './address.ts';
+import { comparisonOptions, periodUrl, selectTime, useIncidentSelection } from './address.ts';
 
 /** The charts that prove `explanation` come first, unless the address names other evidence. */
 export function PeriodCharts(props: {
@@ -38,7 +38,7 @@ export function PeriodCharts(props: {
   const series = (chosen.length > 0 ? chosen : explanation ? reportIn(explanation).series : []).join();
   const proof = useMemo(() => chartsOfSeries(series.split(','), members), [series, members]);
   const host = members.find((member) => member.hostId === hostId);
-  const inquiry = useMemo(
+  const overlay = useMemo(
     (): IncidentOverlay => ({
       bundle,
       earlierByMs: bundle === null ? comparison.earlierByMs : 0,
@@ -60,7 +60,7 @@ export function PeriodCharts(props: {
   );
   return (
     <div id="period-charts">
-      <IncidentOverlayContext value={inquiry}>
+      <IncidentOverlayContext value={overlay}>
         {host === undefined ? (
           <ClusterCharts
             clusterId={clusterId}

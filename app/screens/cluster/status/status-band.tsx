@@ -31,25 +31,25 @@ import { LastIncident, OpenIncident } from './incident-links.tsx';
 import { StatusDetails } from './status-details.tsx';
 
 const washes = { ok: 'bg-bg', unknown: 'bg-bg', warn: 'border-warn/60 bg-warnwash', bad: 'border-bad bg-badwash' };
-const NO_MOVE: RecommendedAction = { cause: null, nextStep: null, actions: [], runbook: undefined };
+const NO_RECOMMENDED_ACTION: RecommendedAction = { cause: null, nextStep: null, actions: [], runbook: undefined };
 
 /** `children`: the tabs. */
 export function StatusBand({ cluster, children }: { cluster: ClusterView; children: ReactNode }) {
   const health = useHealth(cluster);
   const outage = useOutage(cluster);
-  const move = useEngineConnected() ? recommendedActionFor(cluster) : NO_MOVE;
+  const recommended = useEngineConnected() ? recommendedActionFor(cluster) : NO_RECOMMENDED_ACTION;
   const { level } = health;
   // An election is brief, and is not an emergency.
   const wash =
     outage === null
-      ? move.cause === null && cluster.change?.state !== 'blocking'
+      ? recommended.cause === null && cluster.change?.state !== 'blocking'
         ? 'ok'
         : 'warn'
       : level === 'bad'
         ? 'bad'
         : 'warn';
   const isImpaired = level === 'warn' && cluster.clients?.state === 'impaired';
-  const { cause, nextStep, actions, runbook } = move;
+  const { cause, nextStep, actions, runbook } = recommended;
   // For a healthy cluster, the only entry of `points` is the node count.
   const problem = cause ?? (cluster.health.level === 'ok' && health.points?.length === 1 ? '' : health.detail);
   // A cause replaces the health's detail, which lists the limits.
