@@ -37,7 +37,7 @@ export interface AxisRange {
 
 const LABEL_LETTERS = 8;
 
-/** Labels of an axis that does not begin at 0 count from its bottom. */
+/** If the axis does not begin at 0, each label shows the offset from the bottom, such as "+20". */
 export function valueAxis({ bottom, top, format }: AxisRange & { readonly format: (value: number) => string }) {
   const ticks = [bottom, (bottom + top) / 2, top];
   const absolute = new Set(ticks.map(format)).size === ticks.length ? format : formatCount;
@@ -73,12 +73,15 @@ export interface Spike {
   readonly value: number;
 }
 
-/** Values are spikes if they fill at most this share of the rows, and are this many times the rest. */
+/**
+ * The highest values are spikes if they occur in at most `share` of the rows, and exceed `ratio` times the highest
+ * other value.
+ */
 const SPIKES = { share: 0.03, ratio: 3 };
-/** The axis reaches up to a limit that is at most this many times the highest value. */
+/** The axis is extended to include the limit if the limit is at most this many times the highest value. */
 const NEAR_LIMIT_RATIO = 2;
 
-/** A range with three round ticks. It leaves out spikes that would flatten the rest, and returns the highest. */
+/** An axis range with three round ticks. Spikes that would flatten the curve are cut off; `spike` is the highest of them. */
 export function axisRangeOf(
   rows: readonly SampleRow[],
   lines: readonly ChartLine[],

@@ -26,7 +26,7 @@ export interface IncidentOverlay {
   /** How much earlier the compared period is. 0: no comparison. */
   readonly earlierByMs: number;
   readonly happenings: PeriodActivity;
-  /** Shown above the panel's own charts, with the series that it needs. */
+  /** Evidence charts, shown above the panel's own charts. `series` lists the series that they need. */
   readonly proof: ReactNode;
   readonly series: readonly string[];
   /** Called for a click on the charts. */
@@ -44,7 +44,7 @@ interface About {
   readonly incidents: readonly Incident[];
   /** The nodes of the period, which the panel's legend names. */
   readonly members: readonly MembershipPeriod[];
-  /** A gap in these periods may yet be filled. */
+  /** Periods whose data is still loading, so their gaps may yet be filled. */
   readonly loading: readonly Period[];
 }
 

@@ -4,7 +4,7 @@ import { isSeriesKey } from '../../electron/contract/metrics.ts';
 import { seriesValueAt, type SampleRow, rowAt } from '../live/rows.ts';
 import { MAX_JOINED_GAP_MS } from './gaps.ts';
 
-/** Outside its node's membership, a line has no values, but is not shown as unknown. */
+/** While its node is not a member, a line has no values. That time is not shown as unknown. */
 export interface ChartLine extends MemberTenure {
   readonly series: string;
   readonly name: string;
@@ -12,9 +12,9 @@ export interface ChartLine extends MemberTenure {
   readonly colour: string;
   /** A host has the colour of its node. These are the colours of its earlier nodes, oldest first. */
   readonly formerColours?: readonly { readonly colour: string; readonly untilUnixMs: number }[];
-  /** Member slot of the line's node. Lines of one group are singled out together in all charts. */
+  /** Member slot of the line's node. When the operator isolates a group, all charts show only that group's lines. */
   readonly group: number | null;
-  /** Another series. If it has a value and this line has none, there was nothing to measure. */
+  /** The key of another series. While that series has a value and this line has none, the line is idle, not unknown. */
   readonly idleWhile?: string;
   /** Distinguishes several lines of one node, such as "p50". */
   readonly part?: string;

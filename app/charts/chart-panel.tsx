@@ -43,7 +43,7 @@ interface ChartPanelProps {
   series: readonly string[];
   /** The cluster whose faults and changes are marked. null: none. */
   clusterId: string | null;
-  /** The subject is this host, whose history may be older than the cluster. */
+  /** Set if the subject is a host. A host's history may begin before its cluster was created. */
   hostId?: string;
   /** The nodes of the period. */
   members: readonly MembershipPeriod[];
@@ -156,7 +156,7 @@ function useRecordings({ series, clusterId, hostId }: ChartPanelProps, choice: P
     fleetStore,
     (value) => value?.clusters.find((one) => one.clusterId === clusterId)?.createdAtUnixMs ?? 0,
   );
-  // A shorter period is returned at a higher resolution.
+  // Request no more than the cluster's age, because the engine returns a shorter period at a higher resolution.
   const ageMs = useDerivedFromNow((now) => Math.max(1, Math.ceil((now - createdAt) / GROWTH_MS)) * GROWTH_MS);
   const asked =
     choice.kind === 'latest' && hostId === undefined

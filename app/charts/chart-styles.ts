@@ -17,7 +17,7 @@ type Style = Omit<ChartSpec, 'lines' | 'title'>;
 /** One error in ten seconds must not be shown as 0. */
 const formatRate = (value: number) => (value < 10 ? String(Number(value.toFixed(2))) : formatCompact(value));
 
-/** Sizes show their spikes: in a year's chart, the growth of the last week must not be cut off. */
+/** Charts of sizes do not cut off spikes: in a year's chart, the last week's growth must stay visible. */
 const units: Record<Metric['unit'], Style> = {
   count: { unit: 'count', saysUnit: true, format: formatCompact, steps: 'whole', showsSpikes: true },
   bytes: { unit: 'bytes', saysUnit: true, format: formatBytes, steps: 'binary', showsSpikes: true },

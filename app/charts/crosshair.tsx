@@ -124,7 +124,7 @@ export function CrosshairKeys() {
   const at = useStore(hoveredTime);
   const end = useSelectionEnd(axis);
   const onKeyDown = (event: KeyboardEvent) => {
-    // Not from the last render: keys repeat faster than frames are drawn.
+    // Read the store, not the last rendered value, because keys repeat faster than frames are drawn.
     const now = hoveredTime.get() ?? toUnixMs;
     const step = { ArrowLeft: -1, ArrowRight: 1, PageUp: -10, PageDown: 10 }[event.key];
     if (step !== undefined) {

@@ -7,9 +7,9 @@ import { MAX_JOINED_GAP_MS } from './gaps.ts';
 
 export const PLOT_WIDTH = 1000;
 export const PLOT_HEIGHT = 100;
-/** The latencies of rare requests are joined across this much idle time. */
+/** A curve continues across idle time of up to this length, so that the latencies of rare requests form a line. */
 const IDLE_JOINED_MS = 12_000;
-/** A pair of rows that covers this long holds a lowest and a highest value. */
+/** If two rows span at least this long, they are merged samples: one holds the minimum and the other the maximum. */
 const MERGED_FROM_MS = 4000;
 
 /** `y` null: the curve is interrupted. */

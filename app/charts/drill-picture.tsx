@@ -17,7 +17,7 @@ const paints: Readonly<Record<string, string>> = {
 const geometry = ['x', 'y', 'x1', 'y1', 'x2', 'y2', 'width', 'height', 'rx'];
 
 export const DrillChart = memo(function Picture({ title, svg }: DrillPicture) {
-  // The content security policy refuses the style sheet even in a document that is only parsed.
+  // Strip the style element first: the content security policy rejects it even in a document that is only parsed.
   const root = new DOMParser().parseFromString(
     svg.replace(/<style>.*?<\/style>/s, ''),
     'image/svg+xml',

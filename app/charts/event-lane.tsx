@@ -33,7 +33,7 @@ export function useEventSpans(): (TimelineSpan & { readonly incident?: Incident 
   ].filter(({ fromUnixMs, toUnixMs }) => fromUnixMs <= axis.toUnixMs && toUnixMs >= axis.fromUnixMs);
 }
 
-/** Takes no room in a period without any. */
+/** Renders nothing if the period has no events. */
 export function EventLane({ children }: { children?: ReactNode }) {
   const [spans, axis] = [useEventSpans(), useShownRecording()];
   if (spans.length === 0) return null;

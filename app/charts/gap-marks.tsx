@@ -20,7 +20,7 @@ export function GapMarks({ gaps, hasLabels = true }: { gaps: readonly Period[]; 
   const [axis, gapText] = [useShownRecording(), useGapText()];
   const { startedAtUnixMs = -Infinity } = axis;
   return gaps.map(({ fromUnixMs, toUnixMs }) => {
-    // The first samples of the nodes do not arrive together.
+    // Ignore a gap right after the cluster's start, because the nodes' first samples arrive at different times.
     if (toUnixMs <= startedAtUnixMs + MAX_JOINED_GAP_MS) return null;
     const gap = { fromUnixMs: Math.max(fromUnixMs, startedAtUnixMs), toUnixMs };
     const isUnknown = gapText(gap) === 'unknown';

@@ -23,8 +23,8 @@ export function findDataGaps(
 }
 
 /**
- * The periods of a state. A state lasts through a short gap. If `isProof`, the same value on both sides of any gap
- * shows that it has lasted, as a ballot does.
+ * The periods in which a state was constant. A state continues across a short gap. It also continues across a long gap
+ * if it is the same on both sides and `isProof` holds for it, as for a ballot.
  */
 export function statePeriodsIn<T>(
   rows: readonly SampleRow[],

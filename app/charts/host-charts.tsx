@@ -36,7 +36,7 @@ export const ChartsOfHost = memo(function ChartsOfHost(props: {
   name: string;
   clusterId: string | null;
   members: readonly MembershipPeriod[];
-  /** The mount points, those with node data first. They are JSON, so that a new sample does not render the charts. */
+  /** The mount points, those with node data first. Passed as JSON, so that a new sample does not re-render the charts. */
   disks: string;
 }) {
   const { hostId, name, clusterId, disks } = props;
@@ -78,7 +78,7 @@ function chartsOf(
     chart('memoryUsedRatio', 'used'),
     { ...chart('cpuPressureRatio', 'CPU', pressures), title: 'Pressure' },
     { ...syncs, unit: 'ms', lines: [...syncs.lines.map((one) => ({ ...one, part: 'p99' })), ...device] },
-    // Flight records fill only the host's own series for the data disk.
+    // The data disk's line uses the host-level series, because flight records do not fill the per-disk series.
     chart('diskUsedRatio', dataDisk ?? 'data', disks),
     {
       ...chart('networkReceiveBytesPerSecond', 'received', [line('networkSendBytesPerSecond', 'sent', 'text')]),

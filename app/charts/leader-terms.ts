@@ -18,7 +18,7 @@ export function leaderSeriesKeys(subject: string): readonly [leader: string, bal
     : [`${subject}/leader`, `${subject}/ballot`];
 }
 
-/** The same ballot before and after a gap is one term. A single node may have been down meanwhile. */
+/** For a cluster, a term continues across a gap if the ballot is unchanged. Not so for one node, which may have been down. */
 export function leaderTermsIn(rows: readonly SampleRow[], subject: string): ValuePeriod<LeaderTerm>[] {
   const [leaders, ballots] = leaderSeriesKeys(subject);
   let last: LeaderTerm | null = null;

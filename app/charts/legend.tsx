@@ -49,7 +49,7 @@ export function LineToggles({ lines }: { lines: readonly ChartLine[] }) {
     ));
 }
 
-/** A node's value has only its colour, because `NodeLegend` has the name. */
+/** A node's value is marked only by the node's colour, because `NodeLegend` already shows the names. */
 export function Legend({ chart }: { chart: Chart }) {
   const [at, { members }] = [useStore(hoveredTime), useContext(ChartSubjectContext)];
   const lines = mainLinesAt(chart, at);

@@ -1,4 +1,4 @@
-/** The plot of a chart: value axis, marks and curves. Nothing is written where a curve can be. */
+/** The plot of a chart: value axis, marks and curves. Labels stay outside the area that the curves may cover. */
 import { memo, useMemo } from 'react';
 import { Curve } from 'recharts';
 import type { Recording } from '../live/recording.ts';

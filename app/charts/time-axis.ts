@@ -4,10 +4,10 @@ import { timeZone } from '../state/preferences.ts';
 import { formatClock, formatDate, formatDateTime, formatDay } from '../words/format.ts';
 
 const HALF_DAY_MS = 12 * 60 * MINUTE_MS;
-/** A longer axis names years. */
+/** On an axis longer than this, times include the year. */
 const SEASON_MS = 180 * HALF_DAY_MS;
 const LETTER_PX = 7.2;
-/** Between two labels. A label may also reach this far beyond the end of the axis. */
+/** The minimum gap between two labels. A label may also reach this far beyond the end of the axis. */
 const LABEL_GAP_PX = 12;
 const MIN_STEP_PX = 64;
 
@@ -33,7 +33,7 @@ export function timeLabels(period: Period, widthPx: number): { readonly t: numbe
   const ticks = timeTicks(period);
   const labels = ticks.map((t) => ({ t, text: tickText(t, ticks), x: (axisPercentAt(t, period) / 100) * widthPx }));
   const labelPx = LETTER_PX * Math.max(0, ...labels.map(({ text }) => text.length));
-  // Ticks on odd days are closer together at the end of a month.
+  // Check every pair of labels, because ticks on odd days are closer together at the end of a month.
   const overlaps = (every: number) =>
     labels.some(
       ({ x }, at) =>

@@ -27,7 +27,7 @@ import { formatAge, formatClock, formatDate, formatDay } from '../words/format.t
 import { hoveredTime, IncidentOverlayContext } from './chart-context.ts';
 import { GoToTime } from './go-to-time.tsx';
 
-/** An older day is shown with its year. */
+/** A date older than this is shown with its year. */
 const HALF_YEAR_MS = 183 * 86_400_000;
 
 /** The period that "Resume" returns to. */
@@ -49,7 +49,7 @@ export const TimeBar = memo(function TimeBar(props: {
     if (choice.kind === 'latest') lastLatest.set(choice);
   }, [choice]);
   const go = (next: PeriodChoice) => goToQuery(periodQueryParams(next));
-  // The page of incidents shows its table if the address has no period.
+  // The Incidents page gets a fixed period, because it shows its table if the address has no period.
   const showLatest = (lengthMs: number) =>
     go(
       overlay === null
@@ -119,7 +119,7 @@ function PausedPeriod({
   const now = useNow();
   const { fromUnixMs, toUnixMs } = choice;
   const query = useRouteQuery();
-  // A bundle keeps its period for ever.
+  // A bundle's data never expires, so it needs no notice.
   const notice = useContext(IncidentOverlayContext)?.bundle ? null : periodChoiceNotice(query, now);
   const isToday = formatDate(fromUnixMs) === formatDate(now);
   const dayOf = now - fromUnixMs > HALF_YEAR_MS ? formatDate : formatDay;

@@ -2,12 +2,12 @@
 import type { Recording } from '../live/recording.ts';
 import { seriesValueAt } from '../live/rows.ts';
 
-/** Installing a cluster takes less than this. Unknown time after it is shown as unknown. */
+/** An upper bound on the time to install a cluster. Missing data after that is shown as unknown. */
 const SETUP_MS = 10 * 60_000;
-/** The axis also skips the installation while its beginning moves through this much of it. */
+/** The axis also skips the installation if the period begins less than this long after the cluster's creation. */
 const PASSING_MS = 60_000;
 
-/** `series` has its first value when the subject begins to work. */
+/** When the cluster or host began to work, taken from the first value of `series`. Falls back to the creation time. */
 export function seriesStartTime({ rows, fromUnixMs }: Recording, createdAtUnixMs: number, series: string): number {
   const first = rows.find((row) => seriesValueAt(row, series) !== null)?.t ?? createdAtUnixMs;
   return fromUnixMs < createdAtUnixMs + PASSING_MS && first < createdAtUnixMs + SETUP_MS ? first : createdAtUnixMs;

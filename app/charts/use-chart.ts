@@ -25,7 +25,7 @@ export interface ChartSpec extends AxisRules {
   readonly saysUnit?: boolean;
   /** Computes the drawn rows from the recorded ones. */
   readonly derive?: (rows: readonly SampleRow[]) => readonly SampleRow[];
-  /** Names what the curves are too coarse to show. */
+  /** Returns labels for details that are too small to see in the curves. */
   readonly annotate?: (recording: Recording, lines: readonly ChartLine[]) => TimelineSpan[];
 }
 
@@ -46,7 +46,7 @@ export function useChart(spec: ChartSpec): Chart {
   ];
   return useMemo(() => {
     const derived = (one: Recording) => (spec.derive ? { ...one, rows: spec.derive(one.rows) } : one);
-    // An earlier count would lie far below the axis.
+    // Counters get no comparison line, because the earlier values would lie far below the axis.
     const [recording, earlier] = [derived(recorded), compared && !spec.isCounter ? derived(compared) : null];
     const alone = spec.lines.filter((line) => lineGroupOf(line) === chosen);
     const lines = alone.length > 0 ? alone : spec.lines;

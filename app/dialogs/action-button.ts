@@ -10,7 +10,7 @@ export interface ActionButton {
 
 const variants = { plain: 'primary', fault: 'faultSolid', danger: 'dangerSolid' } as const;
 
-/** The button names lost writes, so that nobody stops all writes with a button that only says "Stop node-2". */
+/** The label says if writes will stop, so that nobody stops all writes with a button that only says "Stop node-2". */
 export function confirmButtonOf(consequence: ActionConsequence, kind: Action['kind']): ActionButton {
   const { run, tone } = consequence.words;
   const loss = writeLossOf(consequence);

@@ -17,7 +17,7 @@ import { rememberLeader } from './undo.ts';
 export function GlobalDialogs() {
   const [request, onClose] = useDialog();
   if (request?.kind === 'operation') return <OperationDialog operationId={request.operationId} onClose={onClose} />;
-  // The outage band goes away while the recovery runs.
+  // This dialog is rendered here, because the outage band disappears while the recovery runs.
   if (request?.kind === 'recover') return <RecoveryDialog clusterId={request.clusterId} onClose={onClose} />;
   if (request?.kind === 'clientLimit')
     return <ClientLimitDialog key={request.opening} request={request} onClose={onClose} />;
@@ -45,7 +45,7 @@ function ActionDialog({ action, onClose }: { action: Action; onClose: () => void
       order={destroys ? { ...action, confirmName: name } : action}
       preview={{
         ask: calls.actions.preview.call,
-        // A refresh would extend the consent to a limit that another operator has set in the meantime.
+        // Do not refresh this preview: the consent would then cover a limit that another operator has set meanwhile.
         ...(action.kind !== 'clientUnlimit' && { follows: 'cluster' }),
         busy: 'Computing the consequences…',
         render: (consequence) => <ConsequenceView consequence={consequence} cluster={cluster} />,

@@ -34,7 +34,10 @@ interface Terms {
   readonly mayRun?: boolean;
   /** Each of these must be ticked, and so must a preview's `losses` and `downgrade`. */
   readonly accept?: readonly (false | { label: string; hint?: string })[];
-  /** `name` must be typed. The label is "Type NAME to confirm that THAT", with `called` for a name that is not shown. */
+  /**
+   * The operator must type `name`. The label is "Type NAME to confirm that THAT"; `called` replaces NAME if the name
+   * must not be shown.
+   */
   readonly confirm?: false | { name: string; that?: string; called?: string };
   /** The audit keeps a reason for this change. */
   readonly asksWhy?: boolean;
@@ -81,17 +84,17 @@ interface Props<Order, Shown, Result> extends Terms {
   /** The form. */
   readonly children?: ReactNode;
   readonly formButton?: DialogButton;
-  /** Not for a change that disturbs a cluster without any input: a repeated Enter would skip its preview. */
+  /** Enter runs the change. Do not set this for a disruptive change without input: a repeated Enter would skip its preview. */
   readonly runsOnEnter?: boolean;
   /** The request built from the form. null: a field is missing or wrong. */
   readonly order: Order | null;
   readonly preview?: PreviewConfig<NoInfer<Order>, Shown>;
 
-  /** A result with an `operationId` is followed to its end. Without that or `renderResult`, the dialog closes. */
+  /** If the result has an `operationId`, the dialog follows that operation. Otherwise it closes, unless `renderResult` is set. */
   readonly run: (order: Order, agreed: Agreed<Shown>) => Promise<Result>;
   /** Shown while `run` is under way. */
   readonly progress?: ReactNode;
-  /** For a run that this window drives, so that it cannot go on without the dialog. Only `progress` is shown. */
+  /** Stops a run that this window drives, and that cannot continue without the dialog. Such a run shows only `progress`. */
   readonly onStop?: () => void;
   /** Shown below a failure of the preview or the run. */
   readonly renderRemedy?: (failure: Failure, startOver: () => void) => ReactNode;

@@ -20,7 +20,7 @@ export function ConsequenceView(props: {
   const loss = writeLossOf(consequence);
   const bringsBack = consequence.before.writable === false && consequence.after.writable === true;
   const [before, after] = [consequence.before, consequence.after].map(describeQuorum);
-  // Otherwise the three facts would only say that nothing happens to them.
+  // If the action changes neither quorum, availability nor leader, these three facts are not worth showing.
   const hasEffect =
     before !== after ||
     consequence.expectedUnavailabilityMs !== 0 ||

@@ -75,7 +75,7 @@ export function OperationProgress({ operation }: { operation: Operation }) {
   );
 }
 
-/** The operation itself shows how it ended. */
+/** The button reports no outcome, because the operation's progress view shows how it ended. */
 function StopButton({ operationId }: { operationId: string }) {
   const stop = useMutation(calls.operations.stop.mutationOptions());
   const isAsked = stop.isPending || stop.isSuccess;

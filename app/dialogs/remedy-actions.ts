@@ -21,7 +21,7 @@ export function remedyActionsOf(
   remedies: readonly Remedy[] = [],
   cluster: Cluster,
 ): (RemedyAction & Pick<Remedy, 'kind'>)[] {
-  // Raising a setting leads to the plan.
+  // Raising a setting already leads to the plan, so the remedy `applyPlan` then needs no button.
   const hasSetting = remedies.some(({ kind }) => kind === 'raiseQuota' || kind === 'raiseSetting');
   const actions = remedies.flatMap((remedy) => {
     const action = hasSetting && remedy.kind === 'applyPlan' ? undefined : actionOf(remedy, cluster);

@@ -71,7 +71,7 @@ export function openClusterDialog(kind: ClusterDialog | 'recover', clusterId: st
   openDialog({ kind, clusterId });
 }
 
-/** Goes to the page of a job and opens its dialog, which can also open over any other tab of the same cluster. */
+/** Opens a job's page and its dialog. If the job's cluster is already on the screen, the dialog opens over the current tab. */
 export function goToDestination(destination: NavDestination, clusterId: string, nodeId = ''): void {
   const { tab, dialog } = destination;
   if (dialog === 'limit') return openLimitDialog(clusterId, '');

@@ -7,7 +7,7 @@ import { MessageList } from '../ui/message-list.tsx';
 import type { PreviewConfig } from './change-dialog.tsx';
 import { OrderedSteps } from './ordered-steps.tsx';
 
-/** The preview of a change that has only steps. An incomplete request shows none; running it reports the error. */
+/** A preview that consists only of a list of steps. An incomplete request shows no steps; running it reports the error. */
 export const stepsPreview: PreviewConfig<
   PlannedStepsRequest,
   { runs: string[]; refusals?: string[] | undefined; warnings?: string[] | undefined; failure?: Failure }

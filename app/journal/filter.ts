@@ -18,7 +18,7 @@ export function filterLines(lines: readonly JournalLine[], filter: LineFilter): 
   if (words.length === 0 && filter.level === 0 && filter.hidden.size === 0) return lines;
   return lines.filter((line) => {
     if (filter.hidden.has(line.sourceId)) return false;
-    // The lines that were left out here might have matched.
+    // Always show a placeholder for omitted lines, because those lines might have matched.
     if (line.leftOut > 0) return true;
     // Lines without a level are often a crashing program's last output, so they are always shown.
     if (filter.level > 0 && line.level !== null && line.level < filter.level) return false;

@@ -10,7 +10,7 @@ import { followStream } from './follow.ts';
 
 export const fleetStore = createStore<FleetSnapshot | null>(null);
 
-/** The interval between two snapshots. Notifications do not depend on them. */
+/** The interval between fleet snapshots, by window activity. Desktop notifications do not depend on snapshots. */
 const intervalsMs: Record<WindowActivity, number> = { active: 250, idle: 1000, hidden: 5000 };
 
 /** Keeps `fleetStore` current. Called once. */

@@ -7,11 +7,11 @@ import { useStore } from '../state/store.ts';
 import { fleetStore } from './fleet.ts';
 
 const none: readonly ChartMark[] = [];
-/** The operations of other consoles are not announced. */
+/** The polling interval. The engine sends no notification for the operations of other consoles. */
 const ASK_AGAIN_MS = 5000;
 
 export function useChartMarks(clusterId: string | null): readonly ChartMark[] {
-  // Each mark and each new member comes with an operation, or with the start of a node.
+  // Refetch when an operation changes or a node starts: only these events add marks or members.
   const occasion = useStore(fleetStore, (value) => {
     const { nodes = [] } = value?.clusters.find((cluster) => cluster.clusterId === clusterId) ?? {};
     const operations = value?.operations.map(({ operationId, state }) => operationId + state);

@@ -13,7 +13,7 @@ export interface NodeState {
   readonly isWaiting: boolean;
 }
 
-/** A kind without a word here is named by the node's condition. */
+/** Labels by kind of diagnosis. For other kinds, the node's condition is shown. */
 const words: Readonly<Partial<Record<Diagnosis['kind'], string>>> = {
   certificatesExpired: 'certificate expired',
   frozen: 'frozen',

@@ -1,4 +1,7 @@
-/** Since when the engine has called a cluster stopped or unknown. The alarm waits `LASTS_MS`, so that an election does not flash. */
+/**
+ * Tracks since when the engine has reported a cluster as stopped or unknown. An outage is shown only after `LASTS_MS`,
+ * so that an election causes no flicker.
+ */
 import { isOutage } from '../../cluster-node/shared/contract/common/conditions.ts';
 import type { FleetSnapshot } from '../../electron/contract/fleet.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
@@ -65,7 +68,7 @@ export function updateOutages(
   return isSame ? before : after;
 }
 
-/** Unknown health counts once the engine names a cause, which it does not while connecting or creating the cluster. */
+/** Unknown health is an outage only if the engine has a diagnosis. It has none while connecting or creating the cluster. */
 function isOut({ health, diagnoses = [] }: ClusterView): boolean {
   return health.level === 'bad' || (health.level === 'unknown' && diagnoses.length > 0);
 }

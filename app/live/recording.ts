@@ -28,11 +28,11 @@ export interface Recording extends Period {
 
 /** The longest period that the subscription covers. */
 const MAX_FOLLOWED_MS = 3_600_000;
-/** Requests per length of the period: a period of 24 h is requested every 30 s. */
+/** The number of requests during one length of the period: a 24 h period is requested every 30 s. */
 const ASKED_PER_PERIOD = 2880;
 /** The first requests follow each other sooner, because a console that was just opened is still filling its gaps. */
 const FIRST_PAUSE_MS = 4000;
-/** While the window is idle and all clusters are healthy, live charts advance in such steps. */
+/** While the window is idle and all clusters are healthy, live charts update only this often. */
 const IDLE_STEP_MS = 5000;
 
 /**

@@ -15,7 +15,7 @@ export const trialStore = persistedStore(
   null,
 );
 
-/** Outlives the window and the first attempt: the setup may fail, and be continued later. */
+/** Whether to open the trial cluster once it is ready. Persisted, because the setup may fail and be continued later. */
 export const isTrialAwaited = persistedStore('trialAwaited', z.boolean(), false);
 
 function welcomeIfReady(): void {

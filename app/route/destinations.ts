@@ -36,9 +36,9 @@ export type FleetDialog =
   | 'stopLab';
 
 interface Job {
-  /** An imperative if the job has `remedies`, because hints make a sentence of it. */
+  /** Must be an imperative if the job has `remedies`, because hints use the label in a sentence. */
   readonly label: string;
-  /** Further search words. The palette omits a job without them. */
+  /** Additional search terms. A job without search terms is not listed in the command palette. */
   readonly words?: string;
   readonly remedies?: readonly Remedy['kind'][];
 }

@@ -21,7 +21,7 @@ export const tabNames = {
 export type ClusterTab = keyof typeof tabNames;
 export const clusterTabs = Object.keys(tabNames) as readonly ClusterTab[];
 
-/** The name of a page by itself. "Status" and "General" mean nothing without their tab. */
+/** A page's name for use outside its tab. The sections "Status" and "General" would be unclear, so they use the tab's name. */
 export function pageName(tab: ClusterTab): string {
   const [name, section = name] = tabNames[tab];
   return tab === 'nodes' || tab === 'settings' ? name : section;
@@ -80,9 +80,9 @@ export function formatRoute(route: Route): string {
 
 /** The address of `route` with the period and the selected time of `query`, if the screen has a time. */
 export function formatRouteAtTime(route: Route, query: string): string {
-  // A period is explained for one cluster. Without a cluster, the address is that of the list of incidents.
+  // Only the route of a cluster or host keeps the period. Without a cluster, the Incidents page just lists incidents.
   const hasTime = 'clusterId' in route || 'hostId' in route;
-  // With "last", the page of incidents would explain that period instead of showing its table.
+  // Drop "last" for the Incidents page, which would otherwise explain that period instead of showing its table.
   const kept = route.screen === 'incidents' ? /^(from|to|at)=/ : /^(from|to|at|last)=/;
   const time = query.split('&').filter((part) => hasTime && kept.test(part));
   return time.length === 0 ? formatRoute(route) : `${formatRoute(route)}?${time.join('&')}`;

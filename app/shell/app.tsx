@@ -35,7 +35,7 @@ export function App() {
   const shown = useTransitionValue(route);
   // Times are shown everywhere, so a change of the time zone renders everything again.
   useStore(timeZone.store);
-  // Not a store, which renders a frame later: the palette must open or close before the next key arrives.
+  // React state, because a store renders a frame later: the palette must open or close before the next key arrives.
   const [isPaletteOpen, setPaletteOpen] = useState(false);
   useEffect(() => registerShortcuts(setPaletteOpen), []);
   useEffect(closeStaleDialog, [route]);
@@ -97,7 +97,7 @@ export function BundleApp() {
   );
 }
 
-/** The engine's remedies give names, so links made from them have a name in place of the id. */
+/** Replaces a cluster or host name in the URL with its id. Links made from the engine's remedies contain names. */
 function useIdInAddress(route: Route): void {
   const isNamed = ({ name }: { name: string }) => name === subjectOf(route);
   const clusterId = useStore(fleetStore, (value) => value?.clusters.find(isNamed)?.clusterId);

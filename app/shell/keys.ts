@@ -42,7 +42,7 @@ function onKey(event: KeyboardEvent, setPaletteOpen: (isOpen: boolean) => void):
   const hasPopup = document.querySelector('[role=dialog], [role=menu]') !== null;
   if (isPalette) {
     event.preventDefault();
-    // This closes an open palette, and opens none over another popup.
+    // The shortcut closes an open palette. It does not open the palette over another popup.
     return setPaletteOpen(!hasPopup);
   }
   if (event.ctrlKey || event.metaKey || event.altKey || hasPopup) return;
@@ -71,7 +71,7 @@ function routeOf(key: string): Route | null {
   const route = parseRoute(location.hash);
   const tabs = tabsByKey.get(key);
   if (tabs !== undefined && route.screen === 'cluster') {
-    // From a selected key, the letter leads to the top of the same page.
+    // If a data key is selected, the shortcut returns to the top of the same page instead of going to the next page.
     const step = tabs.includes(route.tab) && route.key !== undefined ? 0 : 1;
     const tab = tabs[(tabs.indexOf(route.tab) + step) % tabs.length] ?? route.tab;
     return { screen: 'cluster', clusterId: route.clusterId, tab };

@@ -46,7 +46,7 @@ connection.subscribe(() => {
   lastClient = client;
 });
 
-// A button must be disabled before a second click can arrive. The default is a timer, which input overtakes.
+// Notify in a microtask, so that a button is disabled before a second click arrives. Input can overtake the default timer.
 notifyManager.setScheduler(queueMicrotask);
 
 /** Refetches a query whenever `occasion` changes. */

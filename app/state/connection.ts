@@ -61,7 +61,7 @@ export function recordEngineHeartbeat(nextInMs = 1000): void {
   };
   become('online');
   clearTimeout(silence);
-  // The clock decides, because the notice shows the length of the silence by that clock.
+  // Check the clock instead of trusting the timer, because the notice measures the silence with the same clock.
   const judgeSilence = () => {
     const leftMs = sinceUnixMs + nextInMs + SILENT_AFTER_MS - Date.now();
     if (leftMs > 0) silence = setTimeout(judgeSilence, leftMs);

@@ -46,7 +46,7 @@ export function persistedStore<T>(name: string, schema: z.ZodType<T>, otherwise:
       // The storage is full. This window still has the value.
     }
   };
-  // Otherwise two windows would overwrite each other's changes.
+  // Follow the changes of other windows. Otherwise two windows would overwrite each other's changes.
   if (typeof window !== 'undefined')
     window.addEventListener('storage', (event) => event.key === key && store.set(read()));
   return { ...store, set };

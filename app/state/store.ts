@@ -54,8 +54,8 @@ function flushRenders(sinceMs: number): void {
   try {
     render?.();
   } finally {
-    // React renders the change in an earlier microtask, so this measures the rendering. A hidden page need not keep a
-    // frame rate.
+    // React renders the change in an earlier microtask, so the time measured here includes the rendering. A hidden page has
+    // no frame budget.
     if (render !== undefined)
       queueMicrotask(() => {
         if (isHidden() || performance.now() - sinceMs < RENDERING_MS) flushRenders(sinceMs);

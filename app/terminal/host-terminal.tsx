@@ -142,10 +142,7 @@ const tokens = {
   brightWhite: 'text',
 } as const satisfies Partial<Record<keyof ITheme, string>>;
 
-/**
- * The console's colours for xterm.js, which does not accept CSS custom properties. The colours in the element's current
- * theme, dark or light.
- */
+/** The console's colours in the element's current theme, resolved because xterm.js does not accept CSS custom properties. */
 function terminalTheme(element: HTMLElement): ITheme {
   const probe = document.createElement('span');
   element.append(probe);

@@ -10,7 +10,7 @@ const variants = cva(
       variant: {
         plain: 'border-line bg-panel text-text hover:not-disabled:border-edge hover:not-disabled:bg-raise',
         primary: 'border-accent bg-accent text-onaccent hover:not-disabled:brightness-110',
-        // Red only when it is about to be used: at rest, red means trouble.
+        // Red only on hover, because a permanently red element would signal a problem.
         danger:
           'border-line bg-panel text-text hover:not-disabled:border-bad hover:not-disabled:bg-badwash hover:not-disabled:text-bad',
         dangerSolid: 'border-bad bg-bad text-onaccent hover:not-disabled:brightness-110',

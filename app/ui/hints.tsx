@@ -1,4 +1,4 @@
-/** The window's hints for the engine's remedies: a link to their page, or the command if the window has no form. */
+/** Hints for the engine's remedies: a link to the remedy's page, or its command if the console has no form for it. */
 import type { ReactNode } from 'react';
 import type { Remedy } from '../../electron/contract/remedies.ts';
 import { type NavDestination, navDestinationOf, linkToDestination } from '../route/destinations.ts';
@@ -6,13 +6,13 @@ import { type HostTab, formatRoute, parseRoute, tabNames } from '../route/route.
 import { Prose } from './prose.tsx';
 
 interface Hint {
-  /** A whole sentence, or with `place` the job that is done there. */
+  /** A whole sentence or, if `place` is set, the name of the job that is done there. */
   readonly text: string;
   readonly place?: string;
   readonly href?: string | undefined;
 }
 
-/** One line for each place. Remedies without a hint are easy to find from the engine's sentence. */
+/** One line for each place. Some remedies have no hint, because the engine's message is enough to find them. */
 export function remedyHints(remedies: readonly Remedy[] = []): ReactNode[] {
   const hints = remedies.flatMap((remedy) => hintFor(remedy) ?? []);
   return Array.from(

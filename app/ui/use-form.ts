@@ -1,6 +1,6 @@
 import { useState } from 'react';
 
-/** Reports what is wrong with a field, if `problem` is a text. It returns null, so that `parse` can return its result. */
+/** Reports a field's problem, if `problem` is a string. Returns null, so that `parse` can reject and return in one statement. */
 export type RejectField<Values> = (name: keyof Values, problem: string | null | undefined) => null;
 
 /** The part of a form that a group of fields needs. A form with further fields fits too. */

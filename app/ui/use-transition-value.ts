@@ -4,8 +4,8 @@ import { flushSync } from 'react-dom';
 const AT_THE_LATEST_MS = 500;
 
 /**
- * Follows `value` by a render in the background, in time slices. React starts such a render again after each live
- * update, so on a busy computer it may never end. Then the value is rendered at once.
+ * Follows `value` in a React transition. React restarts a transition after each live update, so on a busy computer it
+ * may never finish. After `AT_THE_LATEST_MS` the value is therefore rendered synchronously.
  */
 export function useTransitionValue<T>(value: T, first: T = value): T {
   const [shown, setShown] = useState(first);

@@ -16,9 +16,9 @@ import { type EtcdError, etcdErrors } from './errors.ts';
 import { hasOverlaps } from './overlaps.ts';
 import { isConditionalPut } from './transaction.ts';
 
-/** Levels of operations in a transaction, however many operations are allowed. */
+/** The maximum nesting depth of a transaction, independent of the limit on the number of operations. */
 export const MAX_TXN_LEVELS = 128;
-/** Nodes of earlier releases cannot decode more levels. */
+/** The deepest nesting that nodes of earlier releases can decode. */
 const EARLIER_TXN_LEVELS = 49;
 
 /** As in etcd (server/lease/lessor.go). */

@@ -40,8 +40,8 @@ import type { StoredStamp } from './stamps.ts';
 /** A change of keys or leases, requested by a client or, for expired leases, by a node's clock. */
 export type KvOperation = Change & {
   /**
-   * The operation exceeds the limits of earlier releases (check.ts). Their nodes would refuse it while others execute
-   * it. The mark makes its kind unknown to them, so they stop instead.
+   * The operation exceeds the limits of earlier releases (check.ts). Their nodes would refuse it while newer nodes
+   * execute it. This flag makes the operation's kind unknown to those nodes, so they stop instead.
    */
   readonly isLarge?: true;
 };
@@ -58,7 +58,10 @@ type Change =
   | { readonly kind: 'leaseRenew'; readonly request: readonly bigint[] }
   | { readonly kind: 'leaseEnd'; readonly request: readonly LeaseExpiry[] }
   | { readonly kind: 'admin'; readonly request: AdminChange }
-  /** Carries only a stamp. If the last stamp's time is still `wrongUnixMs`, later times are lowered to the new time. */
+  /**
+   * Corrects the clock. If the last stamp's time is still `wrongUnixMs`, all stamps later than this command's are set
+   * back to its time.
+   */
   | { readonly kind: 'clock'; readonly request: { readonly wrongUnixMs: number } };
 
 export interface CommandEnvelope {
@@ -83,7 +86,7 @@ export class CommandFormatError extends Error {
 }
 
 const FORMAT_VERSION = 1;
-/** A value that begins with 2 is a configuration. */
+/** Version 2 is skipped, because a value whose first byte is 2 is a configuration. */
 const STAMPED_VERSION = 3;
 const ENVELOPE_BYTES = 22;
 const TIME_BYTES = 6;

@@ -53,8 +53,8 @@ interface Entry {
 }
 
 /**
- * Limit on the bytes that one change may read. Every node executes it, even those that answer no client, so one
- * client's request must fit into the memory of all of them.
+ * Limit on the bytes that one write transaction may read. Every node executes the transaction, not only the node that
+ * answers the client, so the result must fit into every node's memory.
  */
 const MAX_READ_IN_LOG_BYTES = 64 * 1024 * 1024;
 

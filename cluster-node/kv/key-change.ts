@@ -35,8 +35,8 @@ const CHANGE_BYTES = 64;
 const CHUNKS_PER_STEP = 8;
 
 /**
- * Reads these revisions once for all ranges. Only changes that somebody watches take memory. With `isOneStep`, it stops
- * when it has about one chunk for each range, so that few changes are read without being delivered.
+ * Reads these revisions once for all ranges. Only watched changes take memory. With `isOneStep`, it stops at about one
+ * chunk per range, so that it reads few changes that cannot be delivered yet.
  */
 export function changesByRevision<Member extends TextRange>(
   { versions, byRevision }: KeyHistory,
@@ -93,7 +93,7 @@ export function changesByKey(
   return isWithinLimits() ? found.sort((left, right) => left.revision - right.revision) : null;
 }
 
-/** The pair that the change's revision has replaced. `NO_VERSION`: there was none, or it was compacted. */
+/** The key-value pair that this change replaced. `NO_VERSION`: the key did not exist, or that pair was compacted. */
 export function previousVersion(versions: VersionStore, { revision, ref }: KeyChange): VersionRef {
   const before = versions.at(versions.previous(ref), revision - 1);
   return before === NO_VERSION || versions.isDeletion(before) ? NO_VERSION : before;
@@ -110,7 +110,7 @@ export function endOfEventBatch(changes: readonly KeyChange[], from: number, ver
   return changes.length;
 }
 
-/** The replaced value counts if it is larger: with `prev_kv`, a chunk of small deletions could be gigabytes. */
+/** Counts the larger of the new and the previous value: with `prev_kv`, a chunk of deletions could otherwise be gigabytes. */
 function bytesOf(versions: VersionStore, { key, ref }: KeyChange): number {
   const previous = versions.previous(ref);
   const previousBytes = previous === NO_VERSION ? 0 : versions.valueBytes(previous);

@@ -34,7 +34,10 @@ export interface LeaseGrantor {
 }
 
 export interface HeldLease extends Lease {
-  /** The grantor and the slot of the grant (0: unknown) are in no snapshot or checksum, and no entry depends on them. */
+  /**
+   * The grantor and the slot of the grant (0: unknown) are not part of snapshots or checksums, and no log entry depends
+   * on them.
+   */
   grantor: LeaseGrantor;
   grantedAt: Slot;
   renewedAt: Slot;
@@ -141,7 +144,7 @@ export class Leases {
     return [...(this.#leases.get(id)?.keys ?? [])].sort();
   }
 
-  /** `revision` is 0 if the key was only rewritten with the same lease. */
+  /** `revision`: when the key was attached, or 0 if the key was only rewritten with the same lease. */
   attach(id: bigint, key: KeyText, revision = 0): void {
     const lease = this.#leases.get(id);
     if (lease === undefined) throw new Error(`a key hangs on lease ${id}, which is not there`);

@@ -49,7 +49,7 @@ interface Running {
   readonly steps: WorkSteps<OperationResult>;
   readonly request: RequestId;
   readonly valueBytes: number;
-  /** The values from before the entry began. */
+  /** The store's hash and key count before this entry began. */
   readonly hash: number;
   readonly keyCount: number;
   readonly waiting: (() => void)[];

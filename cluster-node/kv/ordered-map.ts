@@ -22,7 +22,7 @@ interface Block<Value> {
   readonly keys: KeyText[];
   /** The value of the key at the same index. */
   readonly values: Value[];
-  /** Invariant: this many of the keys exist at each revision from `steadySince` on. */
+  /** Invariant: the number of the block's keys that exist at every revision from `steadySince` on. */
   existing: number;
   steadySince: number;
 }
@@ -39,7 +39,7 @@ interface Counting<Value> {
   readonly revision: number;
   /** Called per key if a block changed after the revision, or has deleted keys and is partly outside the range. */
   readonly existed: (newest: Value) => boolean;
-  /** No further block is begun after this many visits of keys or whole blocks. */
+  /** Counting stops at the next block boundary after this many visits. A block that is counted whole is one visit. */
   readonly atMost: number;
 }
 

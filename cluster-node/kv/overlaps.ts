@@ -58,7 +58,10 @@ class Marks {
     this.#tree = new Int32Array(sortedKeys.length + 2);
   }
 
-  /** False: a put overlaps. Only the smaller branch's marks are lifted and set again, which keeps deep nesting cheap. */
+  /**
+   * Returns false if a put overlaps. Only the smaller branch's marks are removed and restored, which keeps deep nesting
+   * cheap.
+   */
   addEither([smaller, larger]: Branches): boolean {
     const before = this.#marks.length;
     if (!this.#add(smaller)) return false;

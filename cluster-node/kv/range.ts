@@ -117,7 +117,7 @@ export function* selectRange(
   const refs: VersionRef[] = [];
   const atMost = Math.min(SELECTED, Math.max(wanted, SELECTED / 2));
   let count = 0;
-  // A count of a range skips the first loop, because the second loop rarely needs to visit keys.
+  // A count-only request for a range skips the first loop. The second loop counts faster, as it rarely visits keys.
   let from = request.countOnly && request.rangeEnd.length > 0 ? keyText(request.key) : null;
   for (; from === null || refs.length < wanted; yield) {
     const found: VersionRef[] = [];
@@ -162,7 +162,7 @@ function* sorted(versions: VersionStore, refs: VersionRef[], request: RangeReque
   const sign = request.sortOrder === Order.DESCEND ? -1 : 1;
   const compare = comparators[request.sortTarget];
   const order = (a: VersionRef, b: VersionRef) => sign * compare(versions, a, b);
-  // Locks and elections ask for the oldest key of many.
+  // A limit of 1 needs no full sort. This is common: locks and elections ask for the oldest of many keys.
   return yield* (request.limit === 1n ? minInSteps : sortedInSteps)(refs, order);
 }
 

@@ -28,7 +28,10 @@ export class RevisionIndex {
   sorted = 0;
   readonly #versions: VersionStore;
   readonly #pages = new Map<number, Page>();
-  /** Where the last search in each revision ended. The sweeper goes by ascending key, and so does a large deletion. */
+  /**
+   * Where the last search in each revision ended. The next search starts there, because the sweeper visits keys in the
+   * same ascending order as a large deletion.
+   */
   readonly #lastFound = new Map<number, number>();
 
   constructor(versions: VersionStore) {

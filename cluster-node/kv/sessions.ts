@@ -18,7 +18,7 @@ interface Session {
   floor: number;
   /** Applied sequences from `floor` on. */
   readonly applied: NumberMap<true>;
-  /** The highest sequence among `floor` and `applied`, and its multiplier in the checksum. */
+  /** `reach`: the highest sequence among `floor` and `applied`. `weight`: its multiplier in the checksum. */
   reach: number;
   readonly weight: number;
 }
@@ -115,8 +115,8 @@ function newSession(origin: number, boot: number): Session {
 }
 
 /**
- * Reads use sequence numbers too, which leaves gaps between requests. Up to this many numbers are stepped through one
- * by one.
+ * If the floor advances by at most this much, sequences are deleted one by one. It can jump further, because reads use
+ * sequence numbers too.
  */
 const NEAR = 256;
 

@@ -14,7 +14,10 @@ const PLACES_PER_SLAB = MMAP_THRESHOLD_BYTES / ALIGNMENT;
 const SMALL_STORE = { slabs: 64, bytes: 16 * 1024 * 1024 };
 /** In a small store, larger records get a slab of their own, so that little of a slab is wasted. */
 const MAX_SHARED_BYTES = SLAB_BYTES / 8;
-/** Gaps are closed when they exceed this share of all slabs. One pass copies at most this share, or one slab. */
+/**
+ * Slabs are defragmented when their gaps exceed this share of all slab bytes. One pass copies at most this share, or
+ * one slab.
+ */
 const GAP_RATIO = 1 / 8;
 
 /** While a state is being built, the runtime offers large slabs whose memory pages are already resident. */
@@ -79,7 +82,8 @@ export class SlabAllocator {
     slab.usedBytes -= bytes;
     this.#usedBytes -= bytes;
     this.count -= 1;
-    // Counting a moved record twice could take a store of few slabs above its quota.
+    // A moved record is already counted in its new slab. Counting it twice could push a store with few slabs above its
+    // quota.
     if (slab.isLarge && slab.isLeaving) this.#count(slab, -bytes);
     if (slab.usedBytes > 0) return;
     if (numberOf(ref) !== this.#filling) this.#leave(numberOf(ref));
@@ -96,8 +100,8 @@ export class SlabAllocator {
   }
 
   /**
-   * Marks the emptiest slabs for `shouldMove`; false when the gaps are not worth it. A slab is freed only with its last
-   * version, so moving everything at once would need much memory just when there is least.
+   * Marks the emptiest slabs for `shouldMove`; false if the gaps are too small to be worth it. A slab is freed only
+   * when it is empty, so moving all versions at once would need extra memory just when memory is scarce.
    */
   chooseSlabsToEmpty(): boolean {
     const filling = this.#slabs[this.#filling];
@@ -179,7 +183,7 @@ export class SlabAllocator {
     this.#freeSlabs();
   }
 
-  /** An answer that still refers to a freed slab's bytes keeps them alive. */
+  /** Freeing is safe: if a response still refers to a slab's bytes, the garbage collector keeps them alive. */
   #freeSlabs(): void {
     const [oldestReader = Number.POSITIVE_INFINITY] = this.#readers;
     const kept = this.#emptySlabs.findIndex(({ reader }) => reader >= oldestReader);

@@ -16,7 +16,7 @@ export const HASH_CHECK_SLOT_INTERVAL = 1024;
 const SLOT_COST_BYTES = 512;
 /** Minimum slots between intermediate snapshots. Values of 256 bytes or more reach the byte threshold first. */
 const MIN_SLOTS_BETWEEN = 128 * HASH_CHECK_SLOT_INTERVAL;
-/** Minimum log bytes between intermediate snapshots. Only entries above 256 KiB reach it before an agreed slot. */
+/** Minimum log bytes between intermediate snapshots. Only entries above 256 KiB reach this before the next scheduled snapshot. */
 const MIN_BYTES_BETWEEN = 256 * 1024 * 1024;
 
 /** Extra snapshots: the minimum and maximum interval in slots, and the bytes that they may write per slot. */
@@ -73,7 +73,7 @@ export class SnapshotSchedule {
     return slotsSince % distance(MIN_SLOTS_BETWEEN, storedBytes / SLOT_COST_BYTES) === 0;
   }
 
-  /** A small machine is quickly written, so it gets extra snapshots that keep the replay short. They trim no log. */
+  /** A small machine is cheap to write, so it gets extra snapshots that keep the replay short. These do not trim the log. */
   isExtraDue(slot: Slot, storedBytes: number): boolean {
     const slotsSince = slot - this.#lastDueSlot;
     if (slotsSince === 0 || slotsSince % EXTRA.minSlots !== 0) return false;
@@ -105,7 +105,10 @@ export class SnapshotSchedule {
   }
 }
 
-/** Powers of two keep the distances regular while the machine grows or shrinks, without any further state. */
+/**
+ * Rounds the snapshot interval up to `shortest` times a power of two. This keeps it regular as the machine's size
+ * changes, without extra state.
+ */
 function distance(shortest: number, wanted: number): number {
   let between = shortest;
   while (between < wanted) between *= 2;

@@ -44,7 +44,7 @@ export class RevisionStamps {
     return this.#pages.list.reduce((sum, page) => sum + page.bytes, 0);
   }
 
-  /** null: not recorded. Ask only for revisions of the history, or of versions that exist. */
+  /** null: not recorded. `revision` must be in the uncompacted history, or be the revision of a version that still exists. */
   of(revision: number): StoredStamp | null {
     const pages = this.#pages.list;
     const page = pages[stampPageIndex(pages, revision)];
@@ -116,7 +116,7 @@ export class RevisionStamps {
       yield;
     }
     kept.endPage();
-    // If times were set back meanwhile, these pages are no longer in use. The next compaction trims the new ones.
+    // If `setBack` ran meanwhile, it replaced `pages`, so this has no effect. The next compaction trims the new pages.
     pages.list = [...kept.list, ...pages.list.slice(count)];
   }
 

@@ -265,7 +265,7 @@ export class MvccStore {
 
   /** Examines up to `maxVersions` versions and frees compacted ones; true while there is more to do. */
   sweep(maxVersions: number): boolean {
-    // A paused transaction holds refs.
+    // Do not sweep during a paused transaction, because it holds version refs.
     if (this.#isPaused) return true;
     let horizon = this.#compactedUpTo;
     for (const view of this.#views) horizon = Math.min(horizon, view.compactedUpTo);

@@ -32,7 +32,7 @@ export class CompactionSweeper {
   readonly #stamps: RevisionStamps;
   /** The stamp trimming that belongs to the last pass that dropped versions. */
   #trim: ReturnType<RevisionStamps['beginTrim']> | null = null;
-  /** The versions dropped by a compaction at this revision have been freed, apart from the pass in progress. */
+  /** The compaction revision that has been swept, or that the current pass is sweeping. */
   #sweptUpTo = -1;
   #pass: 'none' | 'dropping' | 'moving' = 'none';
   /** The last pass moved versions, and may have left more to move. */

@@ -191,7 +191,7 @@ export class VersionStore {
     this.slabs.of(ref).numbers.setFloat64(slabOffsetOf(ref) + PREVIOUS, previous, true);
   }
 
-  /** Makes a pair the next change after `previous`, also a pair, so that both have the same create revision. */
+  /** Sets the create revision and version of `ref` as the successor of `previous`. Neither may be a deletion. */
   continueLife(ref: VersionRef, previous: VersionRef): void {
     this.#setCounter(ref, CREATE_REVISION, this.createRevision(previous));
     this.#setCounter(ref, VERSION, this.version(previous) + 1);
@@ -264,8 +264,9 @@ export class VersionStore {
   }
 
   /**
-   * Whether a compaction at `compactedUpTo` keeps a version, given that it keeps all newer ones; and whether it is the last that
-   * it keeps. A deletion at the compacted revision itself stays: a watch may still start there.
+   * Whether a compaction at `compactedUpTo` keeps a version, given that it keeps all newer ones. `isLastKept` tells
+   * whether it is the oldest one kept. A deletion at the compacted revision itself is kept, because a watch may still
+   * start there.
    */
   isKept(ref: VersionRef, compactedUpTo: number): boolean {
     return this.revision(ref) >= compactedUpTo || !this.isDeletion(ref);

@@ -27,7 +27,7 @@ export interface Watcher {
   tell(changes: readonly KeyChange[], versions: VersionStore, crowd: number): boolean;
   /** Called when the watcher has caught up with the current revision. */
   onInStep(): void;
-  /** Ends the watcher: its next revision is compacted, or (null) a single revision is too large to deliver. */
+  /** Ends the watcher because its next revision is compacted. `compactedUpTo` null: a single revision is too large to deliver. */
   onLost(compactedUpTo: number | null): void;
 }
 
@@ -54,7 +54,7 @@ interface Registration extends TextRange {
 const MAX_CHANGES_AT_ONCE = 250_000;
 /** What a cursor reads in one step, unless a single revision has more: about half a millisecond. */
 const CHANGES_PER_STEP = 2048;
-/** Limits on reading a watcher's keys directly. A try that fails must cost much less than reading what was missed. */
+/** Limits on catching up a watcher by key. A failed attempt must cost much less than catching up by revision. */
 const BY_KEY = { maxChanges: 256, minVisits: 32, maxVisits: 16_384, missedPerVisit: 4 };
 /** After catching up for this long, the node attends to its other work. */
 const SLICE_MS = 0.5;
@@ -163,8 +163,8 @@ export class WatchRegistry {
   }
 
   /**
-   * Switches the watchers in step to the history: too much has changed at once, or a peer's state has replaced the
-   * machine.
+   * Makes the watchers that are in step catch up from the history. Needed when too much has changed at once, or when a
+   * peer's state has replaced the machine.
    */
   #startOver(from: number): void {
     for (const place of this.#places.values()) {

@@ -62,7 +62,7 @@ export function exitForDiskError(dataDir: string, error: unknown): ExitStatus {
     // An injected failure must not count against the real disk.
     if (error instanceof InjectedDiskError || !noteDiskFailure(dataDir, Date.now())) return once;
   } catch (cause) {
-    // A file system that finds damage fails the write in progress, and then turns read-only.
+    // A file system that finds damage fails the current write and then becomes read-only. Report that as the cause.
     const readOnly = isReadOnlyError(cause) ? passingExit(dataDir, cause) : null;
     if (readOnly !== null) return readOnly;
   }

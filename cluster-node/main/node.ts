@@ -58,7 +58,7 @@ const HANDOVER_ON_STOP_MS = 1000;
 const CLIENT_GRACE_MS = 500;
 /** The time allowed to notify clients that are still connected after the grace period of the shutdown. */
 const LAST_WORD_MS = 100;
-/** A service manager waits ten seconds for a node to stop. */
+/** How long a stopping node may spend rewriting lost files. A service manager waits ten seconds for a node to stop. */
 const REWRITE_ON_STOP_MS = 6000;
 
 export class SynodNode {
@@ -184,7 +184,7 @@ export class SynodNode {
       ticker: this.#ticker,
       onLagging: (member, fromSlot) => snapshotRequests.onLagging(member, fromSlot),
       onApplied: (slot) => this.#port.onApplied(slot),
-      // If the file was truncated, exiting would lose the only copy, which is in memory.
+      // Check for lost files before exiting: if the log file was truncated, the entry's only copy is in memory.
       onEntryDamaged: (damage) => void this.#files.recheck().then((wasLost) => wasLost || parts.onEntryDamaged(damage)),
     });
     this.#files = new DataFileGuard({
@@ -347,9 +347,9 @@ export class SynodNode {
     this.#backups?.close();
     this.#pending.stop();
     this.#loop.stop();
-    // A stalled disk would keep the log from closing.
+    // End injected faults first, because a stalled disk would keep the log from closing.
     this.#faults.close();
-    // Files lost in the last second would be missed at the next start.
+    // Rewrite any files that were lost in the last second. Otherwise they would be missing at the next start.
     await Promise.race([this.#files.recheck(), sleep(REWRITE_ON_STOP_MS, null, { ref: false })]);
     await Promise.all([this.#clients.close(0), this.#links.transport.close(), snapshots.close(), disks.close()]);
     await Promise.all([largeWrites.close(), logNotes.close()]);

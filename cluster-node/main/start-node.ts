@@ -74,7 +74,7 @@ export interface ProcessHooks {
   readonly downtime: NodeParts['downtime'] & { readonly wasInjected: boolean };
 }
 
-/** Starts a node. Throws ListenError, the errors of storage/errors.ts, or the system's; then nothing is left open. */
+/** Starts a node. Throws ListenError, the errors of storage/errors.ts, or a system error, and then leaves nothing open. */
 export async function startNode(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNode> {
   const periodic = new PeriodicWork();
   const ticks = setInterval(() => periodic.runDue(performance.now()), STARTING_TICK_MS).unref();

@@ -145,8 +145,9 @@ export class Acceptor {
   }
 
   /**
-   * Whether `chosen` conflicts with the entry accepted here. A decided entry was chosen under its own ballot or a lower
-   * ballot, which binds all higher ballots. So this is false unless a disk has lost an acknowledged write.
+   * Whether `chosen` conflicts with the entry accepted here. A decided entry was chosen under its own or a lower
+   * ballot, and all higher ballots must propose that value. So this is false unless a disk has lost an acknowledged
+   * write.
    */
   contradicts(chosen: PaxosEntry): boolean {
     const known = this.#parts.log.get(chosen.slot);
@@ -239,8 +240,9 @@ export class Acceptor {
       const lastSlot = entries.at(-1)?.slot ?? log.acceptedUpTo;
       last = lastSlot >= log.acceptedUpTo;
       const { decidedUpTo } = log;
-      // Each page lists the faulty slots that it skips. If this node repaired one and restarted before the last page,
-      // the slot would otherwise look empty. The last page lists all of them, since releases before 0.5.0 read only that.
+      // Each page lists the faulty slots in its range. Otherwise a slot would look empty if this node repaired it and
+      // restarted before the last page. The last page lists all faulty slots, since releases before 0.5.0 read only that
+      // list.
       const faulty = last ? log.faulty() : log.faulty(coversFrom, lastSlot);
       const page = last || room > 0 ? at : MORE_PAGES_MARKER;
       out.sendDurable(to, { kind: 'promise', ballot, fromSlot: coversFrom, page, last, entries, faulty, decidedUpTo });

@@ -10,7 +10,7 @@ import type { Peers } from './peers.ts';
 /** Fractions of `maxBatchBytes`. */
 const FIRST_SHARE = 1 / 4;
 const LEAST_SHARE = 1 / 16;
-/** An answer may take one heartbeat longer than the link's latency, within these bounds. */
+/** An answer is in time within the link's latency plus one heartbeat interval, clamped to these two bounds. */
 const IN_TIME_HEARTBEATS = 2;
 const IN_TIME_HEARTBEATS_FAR = 4;
 
@@ -57,8 +57,8 @@ export class ResponseSizeLimiter {
   }
 
   /**
-   * Behind a slow link, a member keeps sending heartbeats, but cannot reply to those that wait behind the answer. A busy
-   * member sends both, or neither.
+   * Tells a slow link from a busy member. Behind a slow link, a member keeps sending heartbeats, but our heartbeats
+   * queue behind the answer, so its replies stop. A busy member sends both heartbeats and replies, or neither.
    */
   #isLinkClear(to: MemberSlot): boolean {
     const { heartbeatAtMs = null, repliedAtMs = null } = this.#limits.peers.get(to) ?? {};

@@ -106,10 +106,10 @@ export class Candidacy {
     const { out, log, heartbeatMs, maxBatchBytes } = this.#parts;
     const { atMs } = this.#questions.get(member) ?? NEVER;
     const report = this.#reports.get(member);
-    // A member that has reported everything is notified that other reports are still coming. Otherwise it would start
-    // an election itself.
+    // Keep sending prepares to a member whose report is complete while other reports are still arriving. Otherwise that
+    // member would start its own election.
     if (report?.isComplete) return this.#pagedAtMs > atMs || this.#isPaging();
-    // The other member probably holds the same undecided values.
+    // Expect a long report if this node has many undecided bytes, because the member probably holds the same values.
     const isLong = report !== undefined || log.undecidedBytes > maxBatchBytes;
     // A short answer is requested at every heartbeat: repeating it costs little, and a lost prepare delays the election.
     return isLong ? out.nowMs - atMs >= PAGE_PATIENCE_HEARTBEATS * heartbeatMs : out.nowMs > atMs;
@@ -159,11 +159,11 @@ export class Candidacy {
   }
 
   /**
-   * A slot in which a value may have been chosen that no report shows, or null if there is none. Reports from damaged
-   * disks count slot by slot: the members that may hide a value in the slot, together with those that have not
-   * reported, must not form a phase 2 quorum. If they do not, every phase 2 quorum has a member that either shows all
-   * it accepted there or lost only what other reports show, and the highest ballot shown is at least that of any chosen
-   * value. If they do, they may have chosen a value, and the candidate must wait for more reports.
+   * A slot in which a value may have been chosen that no report shows, or null. Reports from damaged disks are checked
+   * slot by slot. If the members that may hide a value in the slot, plus those that have not reported, form a phase 2
+   * quorum, they may have chosen a value, and the candidate must wait for more reports. Otherwise every phase 2 quorum
+   * has a member that either shows all it accepted there or lost only what other reports show, so the highest ballot
+   * shown is at least the ballot of any chosen value.
    */
   hiddenSlot(): Slot | null {
     const { quorums } = this.#parts.membership;
@@ -177,8 +177,8 @@ export class Candidacy {
   }
 
   /**
-   * The member to ask for decided slots that promises left out, or null when all are here. Without them this node would
-   * propose into slots that are decided already.
+   * The member to ask for decided slots that the promises left out, or null if this node has them all. Without those
+   * slots, this node would propose into slots that are already decided.
    */
   aheadOfUs(): MemberSlot | null {
     const { log, rules } = this.#parts;
@@ -193,9 +193,9 @@ export class Candidacy {
   }
 
   /**
-   * The entries to propose again: for each slot above the decided ones the binding value, or a no-op if nobody has one
-   * or a barrier shows that it is a leftover. A stop entry ends the list: anything accepted after it belongs to another
-   * configuration or was never chosen.
+   * The entries to propose again: for each undecided slot, the value with the highest reported ballot. A slot gets a
+   * no-op if no member has a value, or if a barrier shows that the value is a leftover. A stop entry ends the list:
+   * anything accepted after it belongs to another configuration or was never chosen.
    */
   proposals(): PaxosEntry[] {
     const { log, rules } = this.#parts;

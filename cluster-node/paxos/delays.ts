@@ -1,7 +1,7 @@
 /**
  * The election timeout in force. It is the configured timeout on quiet hosts, and grows with the delays that this node
- * has seen lately: its own stalls, and heartbeats that came late. A leader on starved hosts is then not replaced by
- * another that would do no better. One delay may be an accident, so the second longest counts.
+ * has seen lately: its own stalls, and late heartbeats. This avoids replacing a leader on starved hosts with another
+ * that would do no better. A single delay may be an outlier, so the second longest delay is used.
  */
 
 const TIMEOUT_PER_DELAY = 4;
@@ -10,7 +10,7 @@ const MAX_MS = 1500;
 const REMEMBERED_MS = 30_000;
 /** Delays that are closer together count as one, which limits how many delays are stored. */
 const APART_MS = 200;
-/** During its first heartbeat rounds, a process is slow on any host. */
+/** Delays are ignored until a process has run this many heartbeat rounds, because a starting process is slow on any host. */
 const STARTING_ROUNDS = 40;
 
 export class AdaptiveElectionTimeout {

@@ -16,7 +16,10 @@ import type { EffectOutbox } from './outbox.ts';
 import type { PeerState, Peers } from './peers.ts';
 
 const MAX_BACK_OFF_DOUBLINGS = 4;
-/** Each direction has its own connection, so a dead member's last messages may come this long after the break. */
+/**
+ * A dead member's last messages may arrive this many heartbeat intervals after the link broke, because each direction
+ * has its own connection.
+ */
 const STALE_HEARTBEATS = 0.1;
 /** The maximum time that slow disks add to a campaign, in election timeouts. */
 const MAX_SLOW_TIMEOUTS = 15;
@@ -50,7 +53,7 @@ export class Election {
   #contactAtMs = 0;
   #dueAtMs: number | null = null;
   #failures = 0;
-  /** The extra time that a campaign allows for slow disks: the maximum since there was last a leader. */
+  /** The extra time that a campaign allows for slow disks. It is the maximum seen since this node last had a leader. */
   #slowMs = 0;
   #highestSeenAtMs = 0;
   /** The first prepare of the latest campaign that this node has heard. */
@@ -140,7 +143,10 @@ export class Election {
     this.#yield(0);
   }
 
-  /** How long a campaign may make no progress. If this did not grow, a needed disk that syncs more slowly would prevent any leader. */
+  /**
+   * How long a campaign may make no progress. It grows with sync latency; otherwise one slow disk in the quorum could
+   * block every election.
+   */
   get campaignTimeoutMs(): number {
     const { out, peers, delays } = this.#parts;
     return delays.timeoutMs + (peers.isQuorumConnected(out.nowMs) ? this.#slowMs : 0);

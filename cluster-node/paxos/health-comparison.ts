@@ -14,7 +14,10 @@ import type { PeerState, Peers } from './peers.ts';
 const WORSE_RATIO = 5;
 /** Sync latency must also be higher by this many milliseconds, because nobody notices smaller delays. */
 const WORSE_SYNC_MS = 20;
-/** The minimum difference in event loop lag. Leading alone causes less lag, which would only move with the leader. */
+/**
+ * The minimum difference in event loop lag. A smaller difference can come from leading itself, and would move to the
+ * new leader.
+ */
 const WORSE_LAG_MS = 150;
 /** A leader hands over after this many heartbeats in a row with a much worse figure. */
 const WORSE_HEARTBEATS = 20;

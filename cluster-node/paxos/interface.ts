@@ -44,7 +44,7 @@ export interface CoreOptions {
    * wait for the send window. It is called only when a limit is reached. Default: no value is urgent.
    */
   readonly isUrgent?: (value: Uint8Array) => boolean;
-  /** With a quorum within this round-trip time, only one small batch is undecided at a time. Default: disabled. */
+  /** If a quorum is within this round-trip time, a small batch waits until the previous batch is decided. Default: disabled. */
   readonly nearMs?: number;
   /** Byte limit on the values in one accept, promise page or catch-up page. */
   readonly maxBatchBytes: number;
@@ -119,8 +119,9 @@ export type CoreInput =
    */
   | { readonly kind: 'reconfigure'; readonly change: ConfigurationChange }
   /**
-   * A `fetchSnapshot` effect succeeded: the state machine is at `slot`, durably, and `configuration` governs what
-   * follows it. `restFrom` is asked for those entries at once; without it, the next accept or round asks.
+   * A `fetchSnapshot` effect succeeded: the state machine is durably at `slot`, and `configuration` applies to later
+   * slots. The core asks `restFrom` for the later entries at once; without `restFrom`, it asks at the next accept or
+   * heartbeat round.
    */
   | {
       readonly kind: 'snapshotInstalled';
@@ -190,7 +191,10 @@ export type CoreEvent =
   | { readonly kind: 'handingOver'; readonly target: MemberSlot; readonly reason: 'slowDisk' | 'slowLoop' | 'diskFull' }
   /** A promise from `from` reported an accepted value in a slot too far above all others; it was dropped. */
   | { readonly kind: 'absurdPromise'; readonly from: MemberSlot; readonly slot: Slot }
-  /** `from` has decided another value than was accepted here under the same ballot or a later one. It was not learned. */
+  /**
+   * `from` decided a value that differs from the one accepted here under the same or a later ballot. This node did not
+   * learn it.
+   */
   | { readonly kind: 'contradicted'; readonly from: MemberSlot; readonly slot: Slot }
   /** A value came from `from` that does not match its digest; it was dropped and will be sent again. */
   | { readonly kind: 'digestMismatch'; readonly from: MemberSlot; readonly slot: Slot };

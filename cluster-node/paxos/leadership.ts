@@ -174,8 +174,8 @@ export class Leadership {
   }
 
   /**
-   * Whether the answer counts slots as decided that phase 1 did not show. Either a later leader has decided them, or a disk of
-   * the quorum has forgotten them. After a stop entry, the next configuration may have decided them.
+   * Whether the reply counts slots as decided that phase 1 did not show. Then a later leader has decided them, or a
+   * disk in the quorum has lost them. False after a stop entry, because the next configuration may have decided them.
    */
   isOvertaken({ ballot, receivedUpTo }: AcceptedMessage): boolean {
     const knownUpTo = Math.max(this.#proposedUpTo, this.takeover.recoveredUpTo);
@@ -213,7 +213,10 @@ export class Leadership {
     }
   }
 
-  /** Most batches are decided within one tick interval, and a tick in that time would only delay them. */
+  /**
+   * No tick is needed for one tick interval after a batch: most batches are decided by then, and a tick would only
+   * delay them.
+   */
   get restsUntilMs(): number {
     if (this.#owesNotice && this.undecidedSlots > 0) return Number.NEGATIVE_INFINITY;
     if (!this.#owesNotice && this.undecidedSlots === 0) return Number.POSITIVE_INFINITY;
@@ -239,7 +242,7 @@ export class Leadership {
       if (follower.durableUpTo >= this.#proposedUpTo || !follower.isOverdue(out.nowMs)) continue;
       if (peer === undefined || !peers.isHeard(peer, out.nowMs)) continue;
       follower.beginAgain(out.nowMs);
-      // Decided slots come by catch-up, which the notice in any accept triggers.
+      // Decided slots are not resent. The follower fetches them by catch-up, which any accept triggers, even an empty one.
       if (!this.#sendRest(member, follower)) this.#sendAccept(member, []);
     }
   }
@@ -288,7 +291,10 @@ export class Leadership {
     return out.durableUpTo < this.#batchRecord || this.#isWorthWaiting();
   }
 
-  /** Near followers are still writing the previous batch, so the next batch would only wait at their disks. */
+  /**
+   * Whether to hold back a small batch. Nearby followers are still writing the previous batch, so it would only queue
+   * at their disks.
+   */
   #isWorthWaiting(): boolean {
     const { out, peers, options } = this.#parts;
     if (this.#gathered.length === 0 || this.#gatheredBytes >= SMALL_BATCH_BYTES) return false;
@@ -298,8 +304,8 @@ export class Leadership {
   }
 
   /**
-   * Stays within the same limit as new proposals: after disk damage, phase 1 may recover more than acceptors take at
-   * once.
+   * Takes recovered entries within the same slot limit as new proposals, because after disk damage phase 1 may recover
+   * more entries than acceptors take at once.
    */
   #takeFromTakeover(): readonly PaxosEntry[] {
     return this.takeover.take(Math.min(MAX_BATCH_SLOTS, this.#parts.options.maxUndecidedSlots - this.#inFlightSlots));

@@ -48,9 +48,9 @@ export class CoreMembership {
   }
 
   /**
-   * The configuration that this value starts if it is decided next, otherwise null. A configuration with any other
-   * number was proposed by an earlier leader and not chosen; it has no effect when it is proposed again under a later
-   * configuration.
+   * Returns the configuration that this value starts if it is decided next, or null. A configuration that is not the
+   * direct successor was proposed by an earlier leader but not chosen, and has no effect when it is proposed again
+   * under a later configuration.
    */
   successorIn(value: Uint8Array): Configuration | null {
     if (!isConfigurationValue(value)) return null;

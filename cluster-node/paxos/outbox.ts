@@ -16,7 +16,7 @@ export class EffectOutbox {
   durableUpTo = 0;
   /** The sequence of the newest record given to the disk; 0 before the first. */
   lastRecord = 0;
-  /** Another proposal follows this step at once, so no batch leaves yet. */
+  /** True if another proposal follows this step at once, so the current batch is not sent yet. */
   isGathering = false;
   readonly audit: VoteAudit;
   #effects: CoreEffect[] = [];

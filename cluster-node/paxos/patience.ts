@@ -1,4 +1,4 @@
-/** Election timeouts that a client's request may wait here for a leader. */
+/** How long a client's request may wait at this node for a leader, in election timeouts. */
 import type { CoreOptions } from './interface.ts';
 
 const GIVE_BACK_AFTER_TIMEOUTS = 4;

@@ -62,7 +62,10 @@ export class Peers {
   all: readonly PeerState[] = [];
   /** Counts this node's heartbeat rounds. */
   sequence = 0;
-  /** The time between rounds (`pulse.ts`). Members become idle together, so peers are expected to use it too. */
+  /**
+   * The time between rounds (`pulse.ts`). Members become idle together, so this node expects its peers to use the same
+   * interval.
+   */
   roundMs: number;
   #strangers: PeerState[] = [];
   #byMember = new Map<MemberSlot, PeerState>();
@@ -147,8 +150,8 @@ export class Peers {
   }
 
   onReply(peer: PeerState, message: HeartbeatReply, nowMs: number): void {
-    // A sequence higher than any sent dates from before this node's restart; a very old one says nothing about the
-    // present.
+    // Ignore a reply whose sequence was never sent (it dates from before this node's restart), or is too old to show the
+    // peer's current state.
     if (message.sequence > this.sequence || this.sequence - message.sequence >= SENT_TIMES_KEPT) return;
     peer.roundTripMs = nowMs - (this.#sentAtMs[message.sequence % SENT_TIMES_KEPT] as number);
     const sinceMs = nowMs - (peer.repliedAtMs ?? Number.NEGATIVE_INFINITY);

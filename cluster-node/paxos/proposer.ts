@@ -63,7 +63,7 @@ export class Proposer {
     return this.#transfer?.target ?? 0;
   }
 
-  /** Apart from the rounds, nothing here needs a tick before this time. */
+  /** The proposer needs no tick before this time, except for heartbeat rounds. */
   get restsUntilMs(): number {
     if (this.#candidacy !== null || this.#transfer !== null) return Number.NEGATIVE_INFINITY;
     return this.leadership?.restsUntilMs ?? Number.POSITIVE_INFINITY;
@@ -131,7 +131,10 @@ export class Proposer {
     );
   }
 
-  /** An overtaken leader would fill decided slots with other values. It steps down, and learns them like any follower. */
+  /**
+   * A leader that has been overtaken would propose other values for decided slots, so it steps down and learns those
+   * slots as a follower.
+   */
   onAccepted(from: MemberSlot, message: AcceptedMessage): void {
     if (this.leadership?.isOvertaken(message)) this.#stepDown('higherBallot');
     this.leadership?.onAccepted(from, message);
@@ -251,7 +254,10 @@ export class Proposer {
     this.#candidacy.sendPrepares();
   }
 
-  /** Runs even with an undecided stop entry, which may be waiting for this disk. The target recovers it in phase 1. */
+  /**
+   * Runs even while a stop entry is undecided, because the entry may be waiting for this node's disk. The new leader
+   * recovers the entry in phase 1.
+   */
   #considerHandOver(): void {
     const { out, options } = this.#parts;
     const { leadership } = this;
@@ -312,7 +318,8 @@ export class Proposer {
     const { out, log, election, confirmation, options } = this.#parts;
     const { leadership } = this;
     if (leadership === null) return;
-    // Otherwise two rivals could each lead for a moment and decide nothing, and neither would ever back off.
+    // Count the election as a success only if the takeover was decided. Otherwise two rivals could alternate as leader
+    // without deciding anything, and neither would back off.
     if (log.decidedUpTo >= leadership.takeover.upTo) election.succeeded();
     this.leadership = null;
     const isHandedOver = this.#transfer !== null && reason === 'higherBallot';

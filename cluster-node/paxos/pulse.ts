@@ -1,7 +1,7 @@
 /**
- * The core's timing: when the next round of heartbeats is due, and how long this node itself has been stalled.
- * Heartbeats are most of an idle node's work, so it leaves out every second round until anything happens. An idle
- * follower begins its round when the leader's heartbeat arrives, so it replies and sends its own in one wake-up.
+ * The core's timing: when the next heartbeat round is due, and how long this node itself has been stalled. Heartbeats
+ * are most of an idle node's work, so an idle node skips every second round. An idle follower begins its round when the
+ * leader's heartbeat arrives, so one wake-up sends both the reply and the follower's own heartbeats.
  */
 import type { MemberSlot } from '../shared/contract/cluster/ballot.ts';
 import type { AdaptiveElectionTimeout } from './delays.ts';
@@ -11,7 +11,7 @@ import type { ReplicaLog } from './replica-log.ts';
 
 /** Timers may fire a little early, and the round must not wait for the next timer. */
 const EARLY_SHARE = 0.1;
-/** An idle follower waits this share of a round longer, so that its rounds drift until they meet the leader's. */
+/** An idle follower lengthens its rounds by this fraction, so that they drift into step with the leader's rounds. */
 const FOLLOWER_WAIT_SHARE = 0.05;
 /** A node is idle after this many rounds without a write, each answered in time by every member. */
 const IDLE_AFTER_ROUNDS = 60;
@@ -73,7 +73,7 @@ export class HeartbeatClock {
     return isRound;
   }
 
-  /** Restores the full heartbeat rate: a peer whose connection broke waits for only one or two such heartbeats. */
+  /** Restores the full heartbeat rate, because a peer whose connection broke waits only one or two full-rate intervals. */
   wake(): void {
     this.#isIdleFollower = false;
     this.#quietRounds = 0;

@@ -97,7 +97,7 @@ export interface ReadRoute {
 
 interface PendingRead {
   readonly request: RequestId;
-  /** When the read arrived or last had a route to a leader. A busy leader's late answer is no reason to refuse. */
+  /** When the read arrived or last had a route to a leader. A read is not refused just because a busy leader answers late. */
   routedAtMs: number;
   attempts: number;
   retryAtMs: number;

@@ -104,7 +104,7 @@ export class ReplicaLog {
     if (slot > this.acceptedUpTo) this.acceptedUpTo = slot;
   }
 
-  /** Everything up to `slot` is decided and applied, as a snapshot says, and its entries are not here; later ones stay. */
+  /** Skips to a snapshot: marks all slots up to `slot` as decided and applied, and drops their entries. Later entries stay. */
   skipTo(slot: Slot, barrier: Barrier | null): void {
     const { decidedUpTo } = this;
     if (slot < decidedUpTo) reportViolation('the decided slot never decreases', { slot, decidedUpTo });

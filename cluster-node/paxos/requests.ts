@@ -16,9 +16,9 @@ import { MESSAGE_OVERHEAD_BYTES, type InFlightMessage, SendWindow } from './send
 import { exceedsUndecidedLimit } from './undecided-limits.ts';
 
 const MAX_HOPS = 2;
-/** A value this many times smaller than the average pending one adds little to a full send window. */
+/** A value this many times smaller than the average pending value skips the send window, since it adds little load. */
 const SMALL_RATIO = 64;
-/** Under load, a value waits for the batches that are being written, and then for its own batch. */
+/** The disk syncs that a write waits for under load: first the batches being written, and then its own batch. */
 const SYNCS_PER_WRITE = 4;
 
 /** The current route of a value to a leader. */
@@ -74,7 +74,7 @@ export class ClientRequests {
     return this.#bySequence.size;
   }
 
-  /** Throws RangeError when the value would be taken for a configuration: those come by `reconfigure` alone. */
+  /** Throws RangeError if the value looks like a configuration. Only `reconfigure` may propose configurations. */
   add(request: RequestId, value: Uint8Array, waitMs = 0): void {
     if (isConfigurationValue(value)) throw new RangeError('a client request must not be a configuration');
     const { out, options } = this.#parts;
@@ -140,7 +140,7 @@ export class ClientRequests {
     for (const pending of this.#bySequence.values()) this.#dispatch(pending);
   }
 
-  /** This node no longer leads: what it had proposed may be lost, and it may never hear the next leader directly. */
+  /** Retries pending requests soon: this node's proposals may be lost, and it may never hear the next leader directly. */
   onLeadershipLost(): void {
     const { out, options } = this.#parts;
     for (const pending of this.#bySequence.values())
@@ -206,13 +206,16 @@ export class ClientRequests {
       pending.parcel ??= this.#forwards.send(value.length + MESSAGE_OVERHEAD_BYTES, out.nowMs);
       out.send(next, { kind: 'forward', request, value, hops: 0 });
     }
-    // A leader keeps what it proposed; only a forwarded request can get lost without a change of leader.
+    // Retry on a timer only if the request was forwarded. A request proposed here is lost only if the leader changes.
     const waitMs = options.electionTimeoutMs * (pending.attempts === 0 ? 1 : 2);
     pending.retryAtMs = outcome === 'proposed' ? Number.POSITIVE_INFINITY : out.nowMs + waitMs;
     pending.attempts += 1;
   }
 
-  /** A value that waited for the window would be delayed by the leader's whole backlog once per large value ahead. */
+  /**
+   * Small and urgent values skip the send window. Otherwise each large value queued ahead would delay them by the
+   * leader's whole backlog.
+   */
   #skipsWindow(value: Uint8Array): boolean {
     const isSmall = (value.length + MESSAGE_OVERHEAD_BYTES) * SMALL_RATIO * this.count < this.#bytes;
     return isSmall || this.#parts.options.isUrgent?.(value) === true;

@@ -41,10 +41,11 @@ export interface PaxosRules {
   /** Slots that a report omits because they are decided must be learned before anything is proposed. */
   mustLearnFirst(reportedDecided: Slot, decidedHere: Slot): boolean;
   /**
-   * Whether an entry that an acceptor's disk lost may be a chosen value that no intact entry shows. `lost` is an upper
-   * bound on its ballot (null: unknown); `intact` is the highest ballot of a value known for the slot (0: none). If a
-   * value was chosen under c and this acceptor was in that quorum, c ≤ lost; every proposal under c or more carries the
-   * chosen value, so one known under `lost` or more shows it (Alagappan et al., "Protocol-Aware Recovery").
+   * Whether an entry that an acceptor's disk lost may hold a chosen value that no intact entry shows. `lost` is an
+   * upper bound on the lost entry's ballot (null: unknown); `intact` is the highest ballot of a known value for the
+   * slot (0: none). If this acceptor helped choose a value under ballot c, then c ≤ lost. Every proposal under c or
+   * higher carries that value, so an intact entry with a ballot ≥ `lost` shows it (Alagappan et al., "Protocol-Aware
+   * Recovery").
    */
   mayHide(lost: Ballot | null, intact: Ballot): boolean;
 
@@ -56,8 +57,9 @@ export interface PaxosRules {
    */
   mayProposeNew(decidedUpTo: Slot, barrierSlot: Slot): boolean;
   /**
-   * The ballot below which this entry rules out later slots; 0 if it is no barrier. That is the ballot in its value: a
-   * leader that only proposes a barrier again may have recovered chosen values after it.
+   * The ballot below which this entry rules out values in later slots; 0 if the entry is not a barrier. The ballot
+   * comes from the entry's value, because a leader that merely re-proposes a barrier may have recovered chosen values
+   * after it.
    */
   barrierBallot(entry: PaxosEntry): Ballot;
   /**

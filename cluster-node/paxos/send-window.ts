@@ -7,7 +7,7 @@
 /** Multiples of `maxBatchBytes`. */
 const LEAST = 1 / 4;
 const MAX_WINDOW = 4;
-/** A few packets never hold anything up. */
+/** The minimum window. A few packets are too little data to delay other messages. */
 const LEAST_BYTES = 4096;
 const IN_TIME_HEARTBEATS = 2;
 /** Approximate bytes of a message besides its values. */

@@ -62,8 +62,9 @@ export class LeaderTakeover {
   }
 
   /**
-   * Without a new value, the barrier is queued only if taking its slot can do no harm. The first entry of a generation
-   * supersedes the previous generation. And if a disk has forgotten decided slots, an absent voter may still have them.
+   * Queues the barrier when no new value is waiting, but only if using its slot is harmless. It is not if the barrier
+   * would be a generation's first entry, which supersedes the previous generation, or if an absent voter may still have
+   * decided slots that another disk has forgotten.
    */
   queueIdleBarrier(): void {
     const { out, peers, membership, options } = this.#parts;

@@ -1,6 +1,9 @@
 import { type CoreOptions, DEFAULT_UNDECIDED_BYTES } from './interface.ts';
 
-/** The reserve must be larger than the largest value, by which ordinary requests can exceed the byte limit. */
+/**
+ * Urgent values may exceed the limits by this factor. The extra room must be larger than the largest value, because an
+ * ordinary request can overshoot the byte limit by that much.
+ */
 const URGENT_RATIO = 1.25;
 
 /** Whether a leader or an origin that holds this many undecided slots and bytes must refuse the value. */

@@ -42,7 +42,7 @@ interface Mode {
   readonly lead?: string;
 }
 
-/** The consent modes differ because scripts rely on each as it was released. */
+/** The consent modes differ because scripts rely on each command's behaviour in earlier releases. */
 const modes = {
   question: { by: ['yes', 'confirm'], otherwise: 'refuse', lead: 'To confirm' },
   warning: { by: ['yes', 'confirm'], otherwise: 'warn' },
@@ -53,7 +53,7 @@ const modes = {
   plan: { by: ['yes'], otherwise: 'show', neverAsks: true },
   adoption: { by: ['yes'], otherwise: 'show', neverAsks: true, lead: 'Nothing was adopted. To adopt the cluster' },
   file: { by: ['yes', 'plan'], otherwise: 'show' },
-  // A line that is missing from a file deletes a node, so `--yes` is not enough.
+  // Omitting a line from the cluster file is enough to delete a node, so require `--confirm` rather than `--yes`.
   deletingFile: { by: ['confirm'], otherwise: 'show' },
   hostWithNodes: { by: ['confirm'], otherwise: 'refuse', lead: 'To remove it from this console only' },
 } as const satisfies Record<string, Mode>;
@@ -85,7 +85,7 @@ export async function requireConsent(given: ConsentOptions, matter: ConsentReque
   const { mode = 'question', what, names = [], pinned } = matter;
   const { by, otherwise, neverAsks, lead = 'Nothing was changed. To run it' }: Mode = modes[mode];
   matter.show?.();
-  // With --json, what was shown is the command's one result.
+  // Do not ask in a `show` mode with --json: the preview has already been printed as the command's only result.
   const asks = !neverAsks && !(otherwise === 'show' && given.json) && isAtTerminal();
   if (asks && (await saysYes(matter))) return;
   const consent: OptionOverrides =
@@ -140,7 +140,10 @@ export function printSteps(given: ConsentOptions, runs: readonly string[] = []):
   if (shouldPrintSteps(given) && runs.length > 0) printNote(...numberedLines(runs));
 }
 
-/** Like `printSteps`. The change's own call reports invalid input, and an older console shows no steps. */
+/**
+ * Like `printSteps`, but fetches the steps. Ignores errors: the change's own call reports invalid input, and an older
+ * console provides no steps.
+ */
 export async function printPlannedSteps(
   given: ConsentOptions,
   client: EngineClient,
@@ -175,13 +178,16 @@ export async function confirmRestarts(given: ConsentOptions, cluster: ClusterVie
 export async function confirmPlan(given: ConsentOptions, cluster: ClusterView, plan: ClusterPlan) {
   if (hasRestarts(plan)) await confirmRestarts(given, cluster);
   const costs = plan.stopsWrites ? plan.warnings : (plan.losses ?? []);
-  // A plan's hash covers its settings, but not how many nodes work.
+  // `--plan` does not consent to an outage, because the hash covers the settings but not how many nodes are working.
   if (given.yes || (given.plan && !plan.stopsWrites)) printNote(...costs.map((cost) => `  note: ${cost}`));
   else if (costs.length > 0) await requireConsent(given, { what: costs.join(' ') });
   return consentToRestarts(cluster, plan);
 }
 
-/** Asks if the preview names a downgrade, and returns what the call accepts. No other consent covers it. */
+/**
+ * Asks for consent if the preview has a downgrade, and returns the value for `acceptDowngrade`. No other consent covers
+ * a downgrade.
+ */
 export async function confirmDowngrade(
   given: ConsentOptions,
   { downgrade }: Pick<ChangePreview, 'downgrade'>,

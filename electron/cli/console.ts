@@ -25,8 +25,9 @@ interface RunningConsole {
 }
 
 /**
- * The history's thread would get a young generation as large as the launcher has made the engine's. And samples live for
- * a second, long enough to count as old: by default V8 lets them pile up to four times the heap before it collects.
+ * V8 flags that save memory. Otherwise the history thread would get the large young generation that the launcher sets
+ * for the engine. Samples also live long enough (a second) to reach the old generation, which V8 by default lets grow
+ * to four times the heap before it collects.
  */
 const LITTLE_MEMORY = ['--min-semi-space-size=1', '--max-semi-space-size=1', '--heap-growing-percent=20'];
 
@@ -78,7 +79,7 @@ function backingOf(stateDir: string, newUrl: () => string | null, onEnd: () => v
   );
 }
 
-/** The web server keeps its address when it changes from another program's engine to its own. */
+/** The web server keeps its address when it switches from another program's engine to an engine in this process. */
 async function runConsole(stateDir: string, port: number): Promise<RunningConsole> {
   const { promise: failed, reject } = Promise.withResolvers<never>();
   let backing: Backing | null = null;
@@ -129,7 +130,7 @@ export async function openConsole(options: GlobalOptions, { inBrowser = false } 
   printNewFolderNotice(stateDir);
   const sayOpen = () =>
     printNote('The console is open. To stop it, close its window or press Ctrl-C. The clusters keep running.');
-  // No address: serving one would take the engine from a late window, and with it the keyring.
+  // Do not offer a URL: serving it would take the engine away from a window that is still starting, and lose the keyring.
   const offerBrowser = () => printNote('To use a browser instead, press Ctrl-C and run: synod start --browser');
   const electron = inBrowser ? null : await openElectronWindow(stateDir, distDir, { onDrawn: sayOpen, offerBrowser });
   void waitForInterrupt().then(() => electron?.close());
@@ -140,7 +141,7 @@ export async function openConsole(options: GlobalOptions, { inBrowser = false } 
   }
   if (ended !== undefined) printNote(...splitLines(ended.obstacle), 'The console opens in a browser window instead.');
   const console = await runConsole(stateDir, 0);
-  // The printed address is the window's own, so no unused token stays in the terminal.
+  // Print the same URL that the window opens, so that no unused token stays in the terminal.
   const url = console.server.newUrl();
   const window = openAppWindow(url, () => {
     sayOpen();

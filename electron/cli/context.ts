@@ -54,7 +54,7 @@ export class Declined extends UsageError {
   }
 }
 
-/** A change was shown and got no consent: exit code 2. What was shown is the result, so this is no failure. */
+/** A change was previewed but not confirmed: exit code 2. The preview is the command's result, so this is not a failure. */
 export class OnlyShown extends Error {}
 
 /** The command failed: exit code 1. */
@@ -77,7 +77,7 @@ export const engineStopOf = (client: EngineClient): EngineHandle['stop'] | undef
 
 const earlier = new WeakSet<EngineClient>();
 
-/** For options that a running console of an earlier release would ignore. Throws UsageError. */
+/** Throws UsageError if any of `options` is set and the running console is an earlier release, which would ignore it. */
 export function refuseEarlierEngine(client: EngineClient, options: Record<string, unknown>): void {
   const given = Object.keys(options).find((flag) => options[flag] !== undefined);
   if (given !== undefined && earlier.has(client))
@@ -108,8 +108,9 @@ const missing = (stateDir: string) =>
   `state directory ${stateDir} does not exist, so there are no hosts or clusters. It was not created.`;
 
 /**
- * Runs `work` with the running engine of the state folder, or starts one that other commands may join. `isRepeatable`:
- * the work changes nothing, so it begins again if the engine ends under it. Throws UsageError if the folder is missing.
+ * Runs `work` with the state directory's running engine, or starts an engine that other commands may join.
+ * `isRepeatable`: `work` changes nothing, so it is retried if the engine exits meanwhile. Throws UsageError if the
+ * directory is missing.
  */
 export async function withEngine<T>(
   given: EngineUse,
@@ -121,7 +122,10 @@ export async function withEngine<T>(
   return await withEngineOf(stateDir, work, { ...given, isRepeatable });
 }
 
-/** Like `withEngine`, but uses an empty, temporary state directory if there is none. So `work` cannot write. */
+/**
+ * Like `withEngine`, but uses an empty, temporary state directory if there is none. That is why `work` gets a read-only
+ * client.
+ */
 export async function withEngineToRead<T>(
   given: EngineUse,
   work: (client: ReadOnlyClient) => Promise<T>,
@@ -199,7 +203,7 @@ export async function provideSudoPassword(
   );
 }
 
-/** Replaces the transport's error message. */
+/** The failure to report, in place of the transport's error, when the engine of another process has exited. */
 function engineEnded(isOfCommand: boolean, options: OptionOverrides): CommandFailure {
   return new CommandFailure({
     kind: 'consoleEnded',

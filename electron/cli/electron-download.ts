@@ -14,7 +14,10 @@ import { wasSignalled } from './signals.ts';
 export const STALLED_AFTER_MS = 30_000;
 const RETRY_AFTER_MS = 24 * 60 * 60 * 1000;
 
-/** Does nothing for a day after a failure. That is noted in the cache, because each demo has a new state directory. */
+/**
+ * Does nothing for a day after a failed download. The failure is recorded in the cache, because each demo has a new
+ * state directory.
+ */
 export async function downloadElectron(packageDir: string, offerBrowser: () => void): Promise<void> {
   const [installer, marker] = [join(packageDir, 'install.js'), join(cacheDir(), 'electron-download-failed')];
   const failedAtMs = existsSync(marker) ? Number(readFileSync(marker, 'utf8')) : 0;

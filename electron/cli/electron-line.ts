@@ -1,6 +1,9 @@
 /** Shared by the command line and the desktop application that it starts. */
 
-/** A switch of the application: a command reads its reports, and restarts it. */
+/**
+ * A command-line switch of the application, set if a `synod` command has started it. That command reads its reports,
+ * and restarts it.
+ */
 export const STARTED_BY_COMMAND_SWITCH = 'synod-command-waits';
 /** A command-line switch of the application, set if its previous start drew nothing. */
 export const NO_GPU_DRIVER_SWITCH = 'synod-without-driver';

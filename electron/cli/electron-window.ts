@@ -1,6 +1,4 @@
-/**
- * Starts the desktop application: that of the package, or Electron's binary if it is there or can be downloaded.
- */
+/** Starts the desktop application: the packaged one, or else Electron's binary if it is installed or can be downloaded. */
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

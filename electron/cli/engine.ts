@@ -34,7 +34,7 @@ export async function openEngine(stateDir: string, { isDemo = false, isOnDemand 
   });
 }
 
-/** Like a process that is stopped, a suspended command makes no call and sees no answer. */
+/** A client of the engine in this process. While the command is suspended, it holds back calls and their results. */
 export function localClient(engine: Engine, caller?: EngineCaller): EngineClient {
   return createRouterClient(engine.router, {
     context: {},
@@ -51,7 +51,7 @@ export function localClient(engine: Engine, caller?: EngineCaller): EngineClient
 export interface EngineHandle {
   readonly client: EngineClient;
   readonly close: () => void | Promise<void>;
-  /** Stops an operation at a point from which it can continue. null: it continues in a console. */
+  /** Stops an operation at a point from which it can be resumed. null: a console runs the operation, and keeps running it. */
   readonly stop: ((operationId: string) => Promise<unknown>) | null;
   /** Whether the engine of another process has stopped. */
   readonly isOver: () => boolean;
@@ -92,8 +92,8 @@ async function open(stateDir: string, caller: EngineCaller): Promise<EngineHandl
 }
 
 /**
- * Returns the function that ends this command's use of its own engine. That stops the command's operations, and waits
- * for no guest. `caller`: null for a console.
+ * Shares this command's engine with other commands, and returns the function that ends its own use. That function stops
+ * the command's operations, and does not wait for the other commands. `caller`: null for a console.
  */
 export function shareUntilClosed(
   engine: Engine,

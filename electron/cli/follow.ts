@@ -101,7 +101,7 @@ export function interruptionOf(
   const isReported = failure !== null && failure.kind !== 'aborted';
   return new Interrupted({
     ...failure,
-    // The command that was running did not fail, and it may be a script of many lines.
+    // Omit the remote command that was running: it did not fail, and it may be a script of many lines.
     ...(!isReported && { command: null }),
     kind: 'interrupted',
     message: `"${title}" was stopped${during === '' ? '' : ` during ${during}`}.${isReported ? ` ${failure.message}` : ''}`,

@@ -32,7 +32,10 @@ function toRaise({ cluster, setting = 'quotaBytes', value }: Names): string[] {
 
 const NO_CLUSTER = 'CLUSTER';
 
-/** A cluster's backup destination is configured. Any other is described by options of the typed command. */
+/**
+ * For a cluster's backup destination, advises `backup configure`. For any other destination, adds the options to the
+ * typed command.
+ */
 function forStore(cluster: string, options: Record<string, string | true>): Hint[1] {
   const words = Object.entries(options).flatMap(([name, value]) => (value === true ? name : [name, value]));
   return cluster === NO_CLUSTER ? options : ['backup', 'configure', cluster, ...words];
@@ -197,8 +200,8 @@ function lineOf([lead, command]: Hint, typed?: readonly string[]): string {
 
 /** One line for each remedy, without repetitions. */
 export function hintsFor({ remedies = [] }: Pick<Failure, 'remedies'>, typed?: readonly string[]): string[] {
-  // A running engine of a later release may know more kinds.
-  // An action is continued by the command that began it, as its text says.
+  // Skip unknown kinds, which a running engine of a later release may send. Also skip unfinished actions: their text
+  // already says to repeat the command that began them.
   const known = remedies.filter(({ kind, action }) => Object.hasOwn(byRemedy, kind) && action === undefined);
   const lines = known.map((remedy) => {
     const { kind, cluster = NO_CLUSTER, node = 'NODE', host = 'HOST' } = remedy;

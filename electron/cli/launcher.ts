@@ -1,6 +1,6 @@
 /**
- * The command's side of launch.js. The shell waits for the launcher, not for this process. So a command whose engine
- * serves other commands can end, or be suspended, while this process goes on for them.
+ * The command's side of launch.js. The shell waits for the launcher, not for this process. So a command can exit or be
+ * suspended while this process keeps serving the other commands that share its engine.
  */
 import { closeSync, openSync } from 'node:fs';
 import { Socket } from 'node:net';
@@ -84,15 +84,15 @@ export function registerSharedEngine(engine: HostedEngine): () => void {
 export const ownsSharedEngine = (): boolean => hosted !== null;
 
 /**
- * If others use the engine, lets the launcher exit with this code and returns true. This process then has no terminal
- * and no pipes, and exits after the last of them.
+ * If other commands use the engine, lets the launcher exit with this code and returns true. This process then releases
+ * its terminal and pipes, and exits after the last of those commands.
  */
 export function detachIfEngineShared(exitCode: number): boolean {
   if (commandEnded.aborted) return true;
   if (hosted?.hasGuests() !== true) return false;
   hold();
   ended.abort();
-  // The process group may be a script's, and the login session may end together with its agent.
+  // Detach from the caller: the process group may belong to a script, and the SSH agent may end with the login session.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) process.on(signal, ignore);
   delete process.env['SSH_AUTH_SOCK'];
   process.chdir('/');

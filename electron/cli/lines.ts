@@ -1,6 +1,6 @@
 /**
- * Text for a terminal. Any text may hold words of users or hosts, so a text is always one line, and its control
- * characters are written out: a line break as `\n`, an escape as `\x1b`. Layout is a list of lines. Pure.
+ * Text for a terminal. Any string may contain input from users or hosts, so each is printed as one line, with control
+ * characters escaped: a line break as `\n`, an escape as `\x1b`. Multi-line output is a list of strings. Pure.
  */
 import { styleText } from 'node:util';
 import { printable } from '../../cluster-node/shared/basics/printable.ts';

@@ -11,9 +11,9 @@ import { labelledLines } from './lines.ts';
 import type { ReadOnlyClient } from './reading-client.ts';
 import { isPromptOpen } from './terminal.ts';
 
-/** Time for connecting and logging in. After that, the engine says when it gives up an agent. */
+/** Timeout for connecting and logging in. Once a host is connected, the engine decides when to give up on its agent. */
 const PATIENCE_MS = 30_000;
-/** Duration of five samples. */
+/** How long to wait for a host to report its nodes: the duration of five samples. */
 const NAMED_WITHIN_MS = 5000;
 /** After this time, the command prints which hosts it waits for. */
 const QUIET_MS = 2000;
@@ -60,8 +60,8 @@ export async function probedClusters(client: ReadOnlyClient, nameOrId: string | 
 }
 
 /**
- * Finds hosts that are still connecting or have not reported yet. A busy host may report its nodes later than itself. A
- * node that is still missing after `NAMED_WITHIN_MS` does not exist.
+ * Finds hosts that are still connecting or have not reported yet. A busy host may send its own sample before those of
+ * its nodes. A node that is still missing after `NAMED_WITHIN_MS` does not exist.
  */
 function silence(): (fleet: FleetSnapshot) => HostView[] {
   const heardAtUnixMs = new Map<string, number>();
@@ -106,7 +106,7 @@ export function monitoringProblems({ hosts, clusters }: Pick<FleetSnapshot, 'hos
     if (failure === null || nodeIds.length === 0) return [];
     // The connection to a host does not know its clusters, so its remedies do not name one.
     const cluster = clusters.find(({ nodes }) => nodes.some((node) => node.hostId === hostId));
-    // The cluster may have left this host.
+    // This console's record is outdated, so the cluster may no longer have a node on this host.
     if (cluster?.isBehind && reachability.state === 'reachable') return [];
     const remedies = failure.remedies?.map((remedy) => ({ cluster: cluster?.name, ...remedy }));
     const nextStep = [failure.nextStep, ...hintsFor({ remedies })].join('\n');
@@ -138,7 +138,7 @@ async function whenHeard(client: ReadOnlyClient, scope: Scope): Promise<FleetSna
   const followed = scope?.clusterIds ?? [null];
   const answers = await Promise.all(followed.map((follow) => client.fleet.get({ follow })));
   let heard = await waitForHosts(client, answers.at(-1) ?? (await client.fleet.get()), scope);
-  // Slow hosts have answered by now.
+  // Fetch the record again where no host answered the first time. Slow hosts have answered by now.
   for (const follow of followed.filter((_, at) => answers[at]?.fromMemory?.length))
     heard = await refreshedFleet(client, follow);
   return heard;

@@ -106,7 +106,7 @@ export function parseTimeOption(flag: string, text: string): number {
   throw new UsageError(`${flag} ${text}: ${unixMs.message}`);
 }
 
-/** Like `periodFromOptions`, for the history of samples. Says so if the history cannot hold all of it. */
+/** Like `periodFromOptions`, for the history of samples. Prints a notice if the history cannot cover the whole period. */
 export function historyPeriodFromOptions(given: PeriodOptions): Period {
   const nowUnixMs = Date.now();
   const period = periodFromOptions(given, nowUnixMs);

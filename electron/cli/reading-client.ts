@@ -1,6 +1,6 @@
 /**
- * The calls of the engine that leave nothing to keep in the state folder. Only these can be made where the folder is
- * thrown away afterwards. A call that is not listed counts as one that writes.
+ * The engine calls that store nothing lasting in the state directory. Only these may be used with a temporary state
+ * directory. A call that is not listed counts as a write.
  */
 import type { EngineClient } from '../serve/engine-socket.ts';
 
@@ -9,7 +9,7 @@ type Only<Group extends keyof EngineClient, Call extends keyof EngineClient[Grou
 };
 
 export type ReadOnlyClient = Only<'audit', 'list'> &
-  // `save` writes a file of the user's, and what `open` fetches lasts only as long as the engine.
+  // `save` writes only to the user's own file, and the file that `open` fetches lasts only as long as the engine.
   Only<'backups', 'list' | 'scheduled' | 'stored' | 'open' | 'verify' | 'save'> &
   Only<'cas', 'list'> &
   Only<'clusterFiles', 'plan'> &

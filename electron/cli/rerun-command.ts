@@ -66,7 +66,7 @@ function line(words: readonly string[]): string {
   return [program, ...words.map(shellWord)].join(' ');
 }
 
-/** Control characters are never printed, so the shell must produce them. Unlike `$'…'`, printf also works in dash. */
+/** Quotes a word for the shell. Control characters are never printed raw, so printf produces them: dash lacks `$'…'`. */
 function shellWord(word: string): string {
   if (printable(word) === word) return shellQuote(word);
   // A command substitution drops final newlines.

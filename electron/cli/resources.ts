@@ -30,8 +30,8 @@ export function loadResources(distDir: string): EngineResources {
 }
 
 /**
- * A package carries the hosts' runtimes, and on Linux one of them is its own. npm installs only the one that this
- * computer can run, if there is one.
+ * Finds the runtimes for hosts. A packaged application includes them, and on Linux runs on one of them itself. npm
+ * installs only the runtime that this computer can run, if any.
  */
 export function runtimeResources(distDir: string) {
   const present = Object.entries(hostRuntimes).flatMap(([architecture, { name }]) => {

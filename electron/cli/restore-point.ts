@@ -47,7 +47,7 @@ export function absoluteTargetOptions({ kind }: RestoreTarget, { manifest }: Rep
   return kind === 'time' ? { '--at': new Date(manifest.createdAtUnixMs).toISOString() } : {};
 }
 
-/** A bare word that is no folder here names a cluster. Throws UsageError. */
+/** A plain name that is not an existing local path is taken as a cluster's name. Throws UsageError. */
 export function replaySourceOf(
   place: string | undefined,
   { cluster }: RestorePointValues,

@@ -7,7 +7,7 @@ import { detachIfEngineShared } from './launcher.ts';
 
 type Ending = 'SIGINT' | 'SIGTERM' | 'SIGHUP';
 
-/** npm passes a signal on that its child has also got from the terminal. */
+/** Signals within this time count as one key press, because npm forwards a signal that its child also gets from the terminal. */
 const SAME_PRESS_MS = 500;
 
 const handlers = new Set<(signal: Ending) => void>();
@@ -26,7 +26,8 @@ function take(signal: Ending): void {
 }
 
 /**
- * One Ctrl-C may arrive from several sources, with any delay. Each source counts separately; the highest count wins.
+ * One Ctrl-C may arrive from several sources, with any delay. Each source keeps its own count, and the highest count is
+ * the number of presses.
  */
 function ctrlCSource(): () => void {
   let count = 0;

@@ -55,9 +55,8 @@ function openTerminal(): WriteStream | null {
 }
 
 /**
- * Whether a person typed this command in a shell. The shell then makes it a process group in the foreground. Scripts
- * with redirected stderr are not asked, and neither are background jobs, which the system would stop when they read
- * from the terminal.
+ * Whether a person typed this command in a shell, which then runs it as the foreground process group. False for scripts
+ * with redirected stderr, and for background jobs, which the system would stop when they read from the terminal.
  */
 function wasTyped(): boolean {
   const now = ownShellJob();
@@ -66,7 +65,10 @@ function wasTyped(): boolean {
   return group === foreground && (group === process.pid || group === parent);
 }
 
-/** The system stops a background job that asks. That would stop the engine too, so only the launcher is stopped. */
+/**
+ * Waits until the command is in the foreground. A background job that reads the terminal is stopped, along with its
+ * engine, so this suspends only the launcher instead.
+ */
 async function inForeground(): Promise<void> {
   await waitUntilResumed();
   while (ownsSharedEngine()) {
@@ -107,7 +109,7 @@ export async function askUser({ text, echo, signal }: TerminalQuestion): Promise
   // Created before the question is shown, because it also turns off the terminal's own echo.
   const reader = createInterface({ input: process.stdin, output: echo ? output : nowhere, terminal: true });
   let isOpen = true;
-  // Closing fails at a terminal that has gone, and that error comes back here.
+  // Close only once: closing fails if the terminal is gone, and that error calls `stop` again.
   const stop = (): void => {
     if (!isOpen) return;
     isOpen = false;

@@ -43,7 +43,7 @@ export async function secretFromStdin(option: string, question: string): Promise
   return (await readSecretVariants(option, question)).secret;
 }
 
-/** `undecoded`: as earlier releases read it, which took all bytes for UTF-8 and kept a byte order mark. */
+/** `undecoded`: the secret as earlier releases read it. They decoded all input as UTF-8, and kept a byte order mark. */
 export async function readSecretVariants(
   option: string,
   question: string,

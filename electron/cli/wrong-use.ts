@@ -24,7 +24,7 @@ export function showUsageAfterErrors(command: Command): void {
   for (const one of command.commands) showUsageAfterErrors(one);
 }
 
-/** The parser quotes what was typed. Only its suggestion is a line of its own. */
+/** Escapes the parser's message, because it quotes user input. Only the line break before "Did you mean" is kept. */
 export function parserError(text: string): string {
   const lines = text.replace(/^error: |\n$/g, '').split(/\n(?=\(Did you mean [^\n]*$)/);
   return `synod: ${lines.map(printable).join('\n')}\n`;

@@ -21,7 +21,7 @@ export const accessRights = ['read', 'write', 'readwrite'] as const;
 const permissionSchema = z.object({ right: z.enum(accessRights), scope: keyScopeSchema });
 export type Permission = z.infer<typeof permissionSchema>;
 
-/** What clients have stored may be longer than what can be typed. */
+/** No length limits, because etcd clients may have stored permissions with longer keys than Synod accepts as input. */
 const storedPermissionSchema = permissionSchema.extend({
   scope: z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('key'), key: z.string() }),
@@ -112,8 +112,8 @@ export const accessCalls = {
   get: baseCall.input(readRequestSchema.omit({ revision: true })).output(accessStateSchema),
   /** Changes nothing. */
   preview: baseCall.input(questionSchema).output(accessPreviewSchema),
-  /** Refused like the preview. A failure says which steps were made. `changeUnknown`: one more may have been made. */
+  /** Has the same refusals as the preview. A failure lists the completed steps. `changeUnknown`: one more may have completed. */
   change: baseCall.input(orderSchema).output(z.object({ outcome: z.string() })),
-  /** The files on the engine's computer. It needs no node. */
+  /** Lists the certificate files on the engine's computer. Contacts no node. */
   certificates: baseCall.input(z.object({ clusterId: clusterIdSchema })).output(z.array(certificateSchema)),
 };

@@ -37,7 +37,7 @@ export const actionSchema = z.discriminatedUnion('kind', [
     node: { ...lease, nodeId: nodeIdSchema },
     nodes: { ...lease, nodeIds },
     cluster: lease,
-    /** Without `actsIn`: in the kernel if the kind and the cluster allow it. */
+    /** If `actsIn` is missing, the fault acts in the kernel, provided that its kind and the cluster allow that. */
     clients: { ...lease, nodeIds, clients: clientsSchema.optional(), actsIn: faultLayerSchema.optional() },
   }),
   z.object({ kind: z.literal('heal'), clusterId: clusterIdSchema, faultId: faultIdSchema }),

@@ -33,7 +33,7 @@ const alertsViewSchema = z.object({
   ),
   /** The active silences. `host` null: the whole cluster. */
   silences: z.array(z.object({ untilUnixMs: z.number(), host: z.string().nullable(), hostId: z.string().nullable() })),
-  /** What any node reports. null: no node reports on its alerts. */
+  /** The alerts that are firing on any node. null: no node reports its alerts. */
   firing: z.array(firingAlertSchema).nullable(),
   afterMs: z.number(),
   consoleUrl: z.string().nullable(),

@@ -22,7 +22,7 @@ export const silenceBounds = { min: 1000, max: 30 * 86_400_000 };
 function urlIn(text: string): URL | null {
   try {
     const url = new URL(text);
-    // Node fails on a login that it cannot decode.
+    // Reject credentials that cannot be percent-decoded, because Node.js fails on them.
     decodeURIComponent(url.username + url.password);
     return /\s/.test(text) ? null : url;
   } catch {
@@ -96,7 +96,7 @@ export const newReceiverSchema = z.discriminatedUnion('kind', [
       url: httpUrlSchema,
       /** Absent: chosen by the address. */
       format: z.enum(webhookFormats).optional(),
-      /** Sent as the value of `header`. Without that, as a bearer token. */
+      /** Sent as the value of `header`, or as a bearer token if `header` is not set. */
       token: z
         .string()
         .trim()
@@ -187,8 +187,8 @@ export const alertCalls = {
 };
 
 /**
- * Reads mail addresses as mail programs copy them.
- * Without names and repetitions. A part that is no address stays as it is, for the caller to refuse.
+ * Parses a list of addresses copied from a mail program, and drops display names and duplicates. A part that is not an
+ * address is returned unchanged, for the caller to reject.
  */
 function parseMailAddresses(text: string): string[] {
   const parts = text

@@ -2,8 +2,9 @@
 import * as z from 'zod';
 
 /**
- * `signed`: with the key of a CA that the cluster trusts now. `unsigned`: its console did not have that key.
- * `unverified`: it names another CA, such as one that was replaced since. Any host could have made up the last two.
+ * `signed`: signed by a CA that the cluster trusts now. `unsigned`: the console did not have that CA's key.
+ * `unverified`: the entry names another CA, such as a replaced one. Any host could forge an unsigned or unverified
+ * entry.
  */
 export const auditSignatureSchema = z.enum(['signed', 'unsigned', 'unverified']);
 

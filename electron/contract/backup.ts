@@ -45,7 +45,7 @@ export type BackupManifest = z.infer<typeof backupManifestSchema>;
 const savedSnapshotSchema = backupManifestSchema
   .pick({ slot: true, revision: true, snapshotBytes: true, snapshotSha256: true })
   .extend({
-    /** `synod`: a node of an earlier release sent it, and etcd cannot read it. */
+    /** `synod`: the file came from a node of an earlier release, and etcd cannot read it. */
     format: z.enum(['etcd', 'synod']),
     /** Numbers of users and roles. null: not read. */
     auth: z.object({ isEnabled: z.boolean(), users: z.number(), roles: z.number() }).nullable(),
@@ -113,7 +113,7 @@ export const fetchRequestSchema = z.object({
   from: z.string().min(1).max(4096),
   /** Needed for S3, unless it is the destination of a cluster that is known here. */
   login: s3LoginSchema.optional(),
-  /** The text of age's file with secret keys. It is not kept. */
+  /** The contents of an age identity file, which holds secret keys. It is not stored. */
   identity: z.string().max(65_536).optional(),
 });
 export type FetchRequest = z.input<typeof fetchRequestSchema>;
@@ -162,7 +162,7 @@ export const backupCalls = {
   stored: baseCall
     .input(z.object({ location: fetchRequestSchema.shape.from, login: s3LoginSchema.optional() }))
     .output(scheduledBackupsSchema),
-  /** Fetches and decrypts a backup as far as needed. The path is valid for an hour, for verifying and restoring. */
+  /** Fetches and decrypts a backup if necessary. The returned path can be verified and restored for an hour. */
   open: baseCall.input(fetchRequestSchema).output(z.object({ path: z.string() })),
   /** Copies a scheduled backup to a new file on the engine's computer. It stays encrypted. */
   save: baseCall

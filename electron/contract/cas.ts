@@ -1,6 +1,6 @@
 /**
- * A company's certificate authorities. An intermediate that this console keeps, with its key, signs the certificates that
- * nodes show to clients. A client CA is only trusted, and only for clients.
+ * A company's certificate authorities. This console can store an intermediate CA and its key, to sign the certificates
+ * that nodes present to clients. A client CA is used only to verify clients' certificates.
  */
 import * as z from 'zod';
 import { revokedCertificateSchema } from '../../cluster-node/shared/contract/cluster/trust.ts';
@@ -19,7 +19,7 @@ export const certificateFilesSchema = z.array(fileSchema).max(MAX_CLIENT_CAS);
 
 /** A binary file becomes a PEM block, so that every file travels as text. */
 export function certificateFileText(bytes: Uint8Array): string {
-  // Detect a DER sequence. Its length takes extra bytes, except in a short key.
+  // Detect a DER sequence. It has a long-form length, unless it is a short key whose length fits in one byte.
   const [tag, length = 0] = bytes;
   const isDer = tag === 0x30 && (length >= 0x80 || length === bytes.length - 2);
   if (!isDer) return decodeText(bytes);
@@ -47,10 +47,13 @@ export const issuedCertificateSchema = z.object({ name: z.string(), serial: z.st
 export type IssuedCertificate = z.infer<typeof issuedCertificateSchema>;
 
 const clusterTrustSchema = z.object({
-  /** null: the cluster's own authority signs for the nodes. `name` null: this console keeps no such intermediate. */
+  /**
+   * The intermediate CA that signs for the nodes. null: the cluster's own CA does. `name` null: this console does not
+   * store it.
+   */
   ca: intermediateSchema.extend({ name: nameSchema.nullable(), hasKey: z.boolean() }).nullable(),
   clientCas: z.array(authoritySchema.extend({ certificate: z.string() })),
-  /** The client certificates that this console has issued and that nodes admit. `isLatest`: its files are here. */
+  /** The client certificates that this console has issued and that nodes accept. `isLatest`: this console has its files. */
   issued: z.array(issuedCertificateSchema.extend({ isLatest: z.boolean() })),
   revoked: z.array(revocationSchema),
 });
@@ -80,7 +83,7 @@ export type CaRequest = z.infer<typeof requestSchema>;
 
 const importSchema = z.object({
   name: nameSchema,
-  /** In any order: its certificate, those above it up to the root, and its key unless this console wrote the request. */
+  /** In any order: the CA's certificate, its chain up to the root, and its key unless this console made the signing request. */
   files: certificateFilesSchema.min(1),
   passphrase: z.string().max(1000).nullable(),
 });
@@ -96,7 +99,7 @@ export const caCalls = {
   add: baseCall.input(importSchema).output(storedCaSchema),
   /** Deletes an intermediate CA and its key. Clusters that use it have their own copy. */
   remove: baseCall.input(z.object({ name: nameSchema })).output(z.void()),
-  /** From this computer's files. It needs no node. */
+  /** Reads only this computer's files, and contacts no node. */
   ofCluster: baseCall.input(clusterSchema).output(clusterTrustSchema),
   /** Changes nothing. */
   preview: baseCall.input(questionSchema).output(changePreviewSchema),

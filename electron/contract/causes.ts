@@ -35,7 +35,10 @@ export const nodeRecordingSchema = z.object({
   readAtUnixMs: z.number(),
   /** How the node's newest run ended. null: its process was running at `readAtUnixMs`, or it is unknown. */
   lastRun: nodeRunEndSchema.nullable(),
-  /** What the console saw of the running process at `readAtUnixMs`. A record that cannot be written lacks this. */
+  /**
+   * What the console saw of the running process at `readAtUnixMs`. A node that cannot write its flight record leaves no
+   * trace of these facts.
+   */
   present: z
     .object({
       /** The node does not respond. */
@@ -43,7 +46,7 @@ export const nodeRecordingSchema = z.object({
       shortage: resourceShortageSchema.optional(),
       alarms: z.array(alarmSchema),
       writePendingMs: z.number().nullable(),
-      /** Only while a write is pending: the status says that the cluster commits. */
+      /** Set only while a disk write is pending: whether the cluster still commits, according to its status. */
       isCommitting: z.boolean().optional(),
       isDiskReadOnly: z.boolean(),
       certificatesExpireAtUnixMs: z.number().nullable(),
@@ -139,7 +142,7 @@ const signalChangeSchema = z.object({
   /** An identifier, such as "tcpRetransmits"; `label` is for people. */
   signal: z.string(),
   label: z.string(),
-  /** `waiting`: the average number that waited. */
+  /** `waiting`: the average number of waiting requests. */
   unit: z.enum(['ms', 'ratio', 'count', 'waiting', 'perSecond', 'bytes', 'bytesPerSecond']).catch('count'),
   /** The nodes on which the signal changed most, in words. The values are from the node with the largest change. */
   node: z.string(),
@@ -154,7 +157,10 @@ const signalChangeSchema = z.object({
 });
 export type SignalChange = z.infer<typeof signalChangeSchema>;
 
-/** Lower bounds, because nodes record only the most affected clients. null: nodes of earlier releases do not count it. */
+/**
+ * The counts are lower bounds, because nodes record only the most affected clients. null: not counted by nodes of
+ * earlier releases.
+ */
 const clientExperienceSchema = z.object({
   client: z.string(),
   failed: measure,

@@ -8,15 +8,18 @@ export const clusterKeysViewSchema = z.object({
   /** `onlyHere`: the key was never exported or imported. `missing`: the newest authority's key is not here. */
   authorityKey: z.enum(['onlyHere', 'copied', 'missing']),
   /**
-   * `paused`: both authorities are trusted while clients move. `keepsFormer`: likewise, and the key of the other one is
-   * not here. `superseded`: another console began it, and this one lacks the new key. null: no replacement is
-   * unfinished.
+   * The state of a CA replacement. `paused`: both CAs are trusted while clients switch. `keepsFormer`: both are
+   * trusted, and this console lacks the other CA's key. `superseded`: another console began the replacement, and this
+   * console lacks the new key. null: none is in progress.
    */
   replacement: z.enum(['interrupted', 'paused', 'keepsFormer', 'superseded']).nullable(),
 });
 export type ClusterKeysView = z.infer<typeof clusterKeysViewSchema>;
 
-/** How to get the nodes new certificates. During a pause, a plain renewal would go on to drop the old authority. */
+/**
+ * The remedy that renews the nodes' certificates. While a CA replacement is paused, a plain renewal would resume it and
+ * drop the old CA.
+ */
 export function renewalRemedy(
   cluster: string | undefined,
   keys: Pick<ClusterKeysView, 'replacement'> | null | undefined,

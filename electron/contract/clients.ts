@@ -22,7 +22,7 @@ const notKnown = z.array(z.string());
 const trafficReportSchema = trafficListsSchema.extend({
   fromUnixMs: z.number(),
   toUnixMs: z.number(),
-  /** The nodes whose calls are in the lists. Without any, empty lists say nothing. */
+  /** The nodes whose calls are in the lists. If there are none, empty lists do not mean that there was no traffic. */
   countedBy: z.array(z.string()),
   notKnown,
 });

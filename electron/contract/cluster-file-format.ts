@@ -41,7 +41,7 @@ import {
 export const MAX_CLUSTER_FILE_CHARACTERS = 1_000_000;
 const MAX_HOSTS = 31;
 
-/** Editors see a number where the reader sees its digits. */
+/** Also accepts a number, because editors parse digits as a number, whereas Synod's reader sees a string. */
 const word = z.union([z.string(), z.number()]).transform(String);
 
 const words = z

@@ -18,11 +18,11 @@ const clusterFileInputSchema = z.object({
 });
 export type ClusterFileInput = z.infer<typeof clusterFileInputSchema>;
 
-/** One of the usual changes, with its preview. The quorums assume that the steps before it are done. */
+/** One step, which is an ordinary change with its preview. Its quorums assume that the earlier steps are done. */
 const clusterFileStepSchema = membersPreviewSchema.pick({ title: true, runs: true, quorums: true, stopsWrites: true });
 export type ClusterFileStep = z.infer<typeof clusterFileStepSchema>;
 
-/** `path`: on the engine's computer. `goesTo`: the server at which the nodes use its secret. */
+/** `path`: the file on the engine's computer. `goesTo`: the server to which the nodes present the file's secret. */
 const secretFileSchema = z.object({ path: z.string(), goesTo: z.string() });
 export type SecretFile = z.infer<typeof secretFileSchema>;
 
@@ -41,7 +41,7 @@ const clusterFilePlanSchema = objectionsSchema.extend({
   /** Names of the nodes that are deleted with their data. */
   deletes: z.array(z.string()),
   stopsWrites: z.boolean(),
-  /** What a cluster on the file's hosts survives. */
+  /** The fault tolerance of a cluster on the file's hosts. */
   survival: clusterPlanSchema.shape.survival,
   /** Identifies the plan. null when there are refusals. */
   hash: z.string().nullable(),

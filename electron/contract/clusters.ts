@@ -40,7 +40,7 @@ export const clusterPlanSchema = objectionsSchema.extend({
   ),
   /** What will be installed on the hosts, one line each. */
   puts: z.array(z.string()),
-  /** Fault tolerance with all nodes working. Risks are warnings too. Missing: the hosts have no labels. */
+  /** Fault tolerance with all nodes working. Its risks also appear in `warnings`. Missing: the hosts have no labels. */
   survival: z.array(domainToleranceSchema).optional(),
   /** Identifies the plan: a hash of the hosts' observed and desired state. null when there are refusals. */
   hash: z.string().nullable(),
@@ -100,7 +100,7 @@ export const certificateUserSchema = z
   .string()
   .regex(/^\w[\w.@-]{0,63}$/, 'use up to 64 letters, digits and _ . @ -, starting with a letter or digit');
 
-/** What was shown to the operator. Missing: the cluster as it is when the work begins. */
+/** The facts that the operator was shown. Missing: the cluster's state when the operation begins is accepted. */
 const consent = consentSchema.optional();
 
 export const clusterCalls = {
@@ -175,8 +175,8 @@ export const clusterCalls = {
   /** Shows what `adopt` would take over. Changes nothing in this console or on the hosts. */
   lookToAdopt: baseCall.input(adoptionRequestSchema).output(clusterAdoptionSchema),
   /**
-   * Adds the cluster and its hosts to this fleet. `digest`: of the record that was shown; refused if it has changed.
-   * Changes nothing on any host.
+   * Adds the cluster and its hosts to this fleet. `digest` identifies the record that was shown, and the call is
+   * refused if that record has changed. Changes nothing on any host.
    */
   adopt: baseCall.input(adoptionRequestSchema.extend({ digest: z.string() })).output(clusterAdoptionSchema),
   /** The authority's private key for another console, encrypted with the passphrase. */

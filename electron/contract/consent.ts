@@ -13,7 +13,7 @@ export const consentSchema = z.object({
   outage: z.boolean(),
   /** The node in maintenance of which the preview warned. */
   maintenance: nodeIdSchema.optional(),
-  /** Identifies what an abandonment gives up. */
+  /** Identifies the unfinished change that the `abandon` action discards. */
   abandons: z.string().max(4000).optional(),
   /** The limit on a client that the change replaces or removes. null: there was none. */
   replacesLimit: activeLimitSchema.nullable().optional(),
@@ -90,7 +90,7 @@ export function asRecoveryConsent({ generation, data: { away, continues, kept } 
   return { generation, keptUpTo: 0, lostSlots: 0, isComplete: false, ...kept, away, continues };
 }
 
-/** For a restart of the nodes one by one, which stops writes only where the quorum needs every voter, or the plan says so. */
+/** The consent to a rolling restart. It accepts an outage only if the quorum needs every voter, or the plan stops writes. */
 export function consentToRestarts(
   cluster: ClusterView,
   plan?: { stopsWrites?: boolean | undefined },

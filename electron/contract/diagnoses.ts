@@ -5,7 +5,7 @@ import { remediesSchema } from './remedies.ts';
 
 export const healthSchema = z.object({
   level: z.enum(['ok', 'warn', 'bad', 'unknown']),
-  /** Set if a screen shows another level than scripts get: a cluster with `overload` or a growth warning is not green. */
+  /** The level to display, if it differs from `level`, which scripts get. `overload` or a growth warning shows as `warn`. */
   shownLevel: z.enum(['warn']).optional(),
   /** Such as "Ready for writes." */
   headline: z.string(),
@@ -13,9 +13,9 @@ export const healthSchema = z.object({
   detail: z.string(),
   /** `detail` as a list. Engines of earlier releases do not report this. */
   points: z.array(z.string()).optional(),
-  /** For clients that are not served, and for certificates. */
+  /** Remedies for clients that are not served, and for certificate problems. */
   remedies: remediesSchema,
-  /** Hosts that are short of CPU. That leaves the level and the exit code alone until clients notice it. */
+  /** Hosts that are short of CPU. This affects neither `level` nor the exit code until clients notice it. */
   overload: z.object({ text: z.string(), nextStep: z.string(), hostIds: z.array(z.string()) }).optional(),
 });
 

@@ -30,7 +30,7 @@ export const LATE_WRITES_EXPLANATION =
 
 export const expectationLabel = (holds: boolean | null): string => (holds === null ? 'unknown' : holds ? 'yes' : 'NO');
 
-/** What was measured of a cluster. With its timeouts, they turn a limit such as "2 failovers" into a time. */
+/** A cluster's measured latencies. Together with its timeouts, they convert a limit such as "2 failovers" into a time. */
 export const latenciesSchema = z.object({
   syncMs: z.number().nonnegative(),
   /** Between nodes. */
@@ -119,7 +119,7 @@ const drillPreviewSchema = objectionsSchema.extend({
   aborts: z.array(z.string()),
   /** The refusals that are about one step, with its line in the file. */
   refusedLines: z.array(z.object({ line: z.number().int(), message: z.string() })).optional(),
-  /** Says which step takes the quorum, so that it needs `mayStopWrites`. null: none does. */
+  /** Names the step that breaks the quorum, and therefore requires `mayStopWrites`. null: no step does. */
   stopsWrites: z.string().nullable(),
   /** Says which step deletes a node, so that it needs `confirmName`. null: none does. */
   deletesData: z.string().nullable(),
@@ -153,7 +153,7 @@ const counterexampleCallSchema = z.object({
 });
 export type CounterexampleCall = z.infer<typeof counterexampleCallSchema>;
 
-/** What is compared between runs of a probe of the application. `longestBadMs` null: it was not measured. */
+/** The result of an application probe, for comparing runs. `longestBadMs` null: not measured. */
 export const probeSummarySchema = z.object({ name: z.string(), longestBadMs: z.number().nullable() });
 
 const probeMetricsSchema = probeSummarySchema.extend({
@@ -180,13 +180,16 @@ const guaranteeResultSchema = z.object({
 });
 export type GuaranteeResult = z.infer<typeof guaranteeResultSchema>;
 
-/** A node's log before its host went down, and after the boot. Both ends are numbers of records. null: unknown. */
+/**
+ * A node's log before its host went down, and after the boot. `acknowledgedUpTo` and `foundUpTo` count records. null:
+ * unknown.
+ */
 const diskAfterBootSchema = z.object({
   node: z.string(),
   host: z.string(),
   acknowledgedUpTo: z.number().nullable(),
   foundUpTo: z.number().nullable(),
-  /** Places before the end that are newly damaged. */
+  /** The number of newly damaged places before the end of the log. */
   damages: z.number().nullable(),
   holds: z.boolean().nullable(),
   /** The drives under the node's data. Empty: unknown. */
@@ -289,7 +292,7 @@ export const drillReportSchema = drillRunSchema.extend({
   clientWays: z.array(z.object({ node: z.string(), way: z.enum(['direct', 'ssh']) })).optional(),
   /** The drill's steps were aborted. A broken guarantee makes the verdict `fail` nevertheless. */
   wasAborted: z.boolean().optional(),
-  /** What was checked after the last step. `holds` false: it was not seen. */
+  /** The checks after the last step. `holds` false: the expected state was not observed. */
   healing: z.array(z.object({ text: z.string(), holds: z.boolean() })),
   /** A string explains why there is no prediction. */
   prediction: z.union([drillPredictionSchema, z.string()]),
@@ -344,7 +347,10 @@ const ofRun = z.object({ operationId: operationIdSchema });
 export const drillCalls = {
   /** The drills that come with Synod, then the saved ones. */
   list: baseCall.output(z.array(libraryDrillSchema)),
-  /** Saves a valid drill under the name in its text. A saved drill of that name is overwritten only with `replace`, or if its text is still `seen`. */
+  /**
+   * Saves a valid drill under the name in its text. Overwrites a saved drill only if `replace` is set, or if the saved
+   * text still equals `seen`.
+   */
   save: baseCall
     .input(
       drillInputSchema
@@ -354,7 +360,7 @@ export const drillCalls = {
     .output(libraryDrillSchema),
   /** Deletes a saved drill. Its reports stay. */
   delete: baseCall.input(z.object({ name: z.string().max(500) })).output(libraryDrillSchema),
-  /** Asks the hosts for the commands of `run` steps that they hold. The clusters' faults then include them. */
+  /** Asks the hosts which commands of `run` steps are still in effect, and adds these to the clusters' faults. */
   findCommands: baseCall.output(z.null()),
   grammar: baseCall.output(grammarSchema),
   check: baseCall.input(drillInputSchema).output(drillPreviewSchema),

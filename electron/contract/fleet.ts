@@ -24,7 +24,7 @@ export const fleetCalls = {
     .input(z.object({ intervalMs: z.number().int().min(250).max(60_000).optional() }).nullish())
     .output(eventIterator(jsonDiffSchema)),
   /**
-   * `follow`: the name or id of a cluster whose hosts are asked for a newer record first. null: all clusters.
+   * `follow`: first ask the hosts of this cluster (name or id) for a newer record. null: ask for all clusters.
    * `fromMemory`: the ids of the clusters for which no host has answered.
    */
   get: baseCall

@@ -59,12 +59,12 @@ export type HostHealthSummary = z.infer<typeof hostHealthSummarySchema>;
 
 export type DriveHealth = z.infer<typeof driveHealthSchema>;
 
-/** What one node finds on the host by itself. */
+/** The hardware monitoring that one node performs on this host, without a console. */
 const hardwareMonitoringSchema = z.object({
   nodeId: nodeIdSchema,
   node: z.string(),
   cluster: z.string(),
-  /** The node's cluster has a receiver that gets messages. */
+  /** The node's cluster has an alert receiver other than a heartbeat. */
   sendsAlerts: z.boolean(),
   /** null: the node does not answer, or runs an earlier release. */
   report: hostReportSchema.nullable(),
@@ -143,7 +143,7 @@ export const healthCalls = {
   busiest: baseCall
     .input(z.object({ hostId: hostIdSchema }))
     .output(z.object({ programs: z.array(neighbourProcessSchema), unknown: z.string().nullable() })),
-  /** Makes the drives' present values the baseline for reported changes, also for the host's nodes. */
+  /** Makes the drives' current values the baseline against which the console and the host's nodes report changes. */
   acceptDrives: baseCall.input(z.object({ hostId: hostIdSchema })).output(
     z.object({
       drives: z.number().int(),

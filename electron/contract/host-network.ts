@@ -1,4 +1,4 @@
-/** The addresses of a host's nodes, where they differ from its address for SSH. A plain host has none of them. */
+/** The addresses that a host's nodes use, where they differ from its SSH address. Usually none is set. */
 import * as z from 'zod';
 import { isWildcard, type NodeAddresses } from '../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { hostAddressSchema as nodeAddressSchema } from '../../cluster-node/shared/contract/cluster/node-config.ts';

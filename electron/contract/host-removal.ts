@@ -4,7 +4,7 @@ import { hostIdSchema } from './model.ts';
 
 export const hostRemovalSchema = z.object({
   hostId: hostIdSchema,
-  /** The host will never answer again: forget it, and with it the nodes that their clusters have removed. */
+  /** The host is permanently gone. Forget it, along with any nodes on it that their clusters have already removed. */
   isGone: z.boolean().default(false),
   /** Must repeat the host's name if `isGone`, or if the host has nodes that this console does not know about. */
   confirmName: z.string().nullable().default(null),

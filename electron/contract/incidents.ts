@@ -63,7 +63,7 @@ export const incidentSchema = symptomSchema.extend({
   /** `recordings`: found afterwards in what the nodes recorded. */
   foundIn: z.enum(['live', 'recordings']),
   isRead: z.boolean(),
-  /** How much of the incident notifications have reported so far. */
+  /** Which stage of the incident has been reported in a notification so far. */
   told: z.enum(['nothing', 'beginning', 'end']),
 });
 export type Incident = z.infer<typeof incidentSchema>;
@@ -144,8 +144,8 @@ export type PeriodJournal = z.infer<typeof periodJournalSchema>;
 export const INCIDENT_MARGIN_MS = 30_000;
 
 /**
- * The period in which an incident is shown and explained: itself, and half a minute on either side. A margin ends halfway
- * to the cluster's next incident, because an explanation is about the worst thing in its period.
+ * The period that is shown and explained for an incident: its duration plus half a minute on either side. A margin
+ * stops halfway to an adjacent incident, because an explanation covers only the worst problem in its period.
  */
 export function periodAround(incident: Incident, nowUnixMs: number, known: readonly Incident[]) {
   const { beganAtUnixMs, clusterId } = incident;
@@ -159,7 +159,7 @@ export function periodAround(incident: Incident, nowUnixMs: number, known: reado
   return { fromUnixMs: Math.floor(beganAtUnixMs - beforeMs), toUnixMs: Math.ceil(toUnixMs) };
 }
 
-/** The recordings have nothing to say about certificates, which run out by themselves, or about backups. */
+/** Whether flight records can explain this kind of incident. They cannot explain certificate expiry, backups or growth. */
 export function hasCause({ kind }: Pick<Incident, 'kind'>): boolean {
   return kind !== 'certificates' && kind !== 'backup' && kind !== 'growth';
 }

@@ -1,4 +1,4 @@
-/** Hosts in an Ansible inventory. Of its variables, only labels, addresses and the SSH login leave the engine, and no password. */
+/** Hosts in an Ansible inventory. The engine returns only their labels, addresses and SSH login, and never a password. */
 import * as z from 'zod';
 import { baseCall } from './call.ts';
 import { labelKeySchema, MAX_LABELS } from './labels.ts';

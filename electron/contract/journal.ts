@@ -44,7 +44,7 @@ const journalBatchSchema = z.object({
 });
 export type JournalBatch = z.infer<typeof journalBatchSchema>;
 
-/** A position in the merged log: an entry for each source, and a time for sources without one. */
+/** A cursor in the merged log: a position for each source, and a time for the sources that have no position. */
 const journalCursorSchema = z.object({
   /** null: now. */
   atUnixMs: z.number().int().min(0).nullable(),

@@ -47,7 +47,7 @@ export function diffJson(before: unknown, after: unknown): JsonDiff | null {
   return isSame ? null : { of: parts };
 }
 
-/** Whether to send the whole object: it has only plain values, many have changed, and no part could be reused. */
+/** Whether to send the whole object instead of a diff: most values have changed, and it has no nested part to reuse. */
 function isShorterWhole(after: object, parts: object): boolean {
   const values = Object.values(after);
   return 2 * Object.keys(parts).length > values.length && !values.some(isContainer);

@@ -52,7 +52,7 @@ const importComparisonSchema = z.object({
 export type ImportComparison = z.infer<typeof importComparisonSchema>;
 
 const importBatchSchema = batchSchema.extend({
-  /** As in the preview. The import stops at a key that was deleted since. */
+  /** The preview's `existed`. The import stops at a key that has been deleted since the preview. */
   existed: importComparisonSchema.shape.existed,
   /** The batches of one import share an entry in the audit. null: this is the first. */
   importId: z
@@ -64,7 +64,7 @@ const importBatchSchema = batchSchema.extend({
   /** The number of keys in all batches, and the counts from the earlier batches. */
   total: count,
   before: importCountsSchema,
-  /** Other values are overwritten, unless they were written after this revision of the preview. null: they stay. */
+  /** The preview's revision. Differing values are overwritten unless they were written after it. null: overwrite nothing. */
   overwriteUpTo: revisionSchema.nullable(),
 });
 export type ImportBatch = z.infer<typeof importBatchSchema>;

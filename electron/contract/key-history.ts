@@ -38,7 +38,7 @@ const valueDiffSchema = z.object({
   lines: z.array(z.object({ kind: z.enum(['same', 'removed', 'added', 'gap']), text: z.string() })),
   /** There are more or longer lines than these. */
   isCut: z.boolean(),
-  /** The one of the two revisions at which the key does not exist. */
+  /** The revision, of the two compared, at which the key does not exist. */
   missingAt: revisionSchema.optional(),
 });
 export type ValueDiff = z.infer<typeof valueDiffSchema>;

@@ -28,7 +28,7 @@ const undoPreviewRequestSchema = z.object({
   archive: archiveAccessSchema.optional(),
   target: z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('revisions'), spans: revisionSpansSchema.min(1) }),
-    /** The changes after this time that match, up to `seen`. */
+    /** The matching changes after this time, up to the revision `seen`. */
     changeFilterSchema
       .pick({ by: true, onlyDeletions: true })
       .extend({ kind: z.literal('since'), atUnixMs: z.number().min(0).max(8e15) }),
@@ -38,7 +38,10 @@ const undoPreviewRequestSchema = z.object({
 });
 export type UndoPreviewRequest = z.infer<typeof undoPreviewRequestSchema>;
 
-/** The consent. A key that was modified after its changes in `spans` is not written. No span ends after `seen`. */
+/**
+ * The plan that the operator confirms. A key is skipped if it was modified after its changes in `spans`. No span ends
+ * after `seen`.
+ */
 const undoPlanSchema = z.object({
   title: z.string().max(10_000),
   prefix: prefixSchema,
@@ -48,7 +51,7 @@ const undoPlanSchema = z.object({
   seen: revisionSchema,
   /** The number of keys that the preview found to write. */
   total: count,
-  /** False: the preview has stated the weaker guarantee of older nodes. Missing: whatever the node can do. */
+  /** False: the preview warned of the weaker guarantee of older nodes. Missing: use whatever the node supports. */
   isAtomic: z.boolean().optional(),
 });
 export type UndoPlan = z.infer<typeof undoPlanSchema>;
@@ -59,7 +62,7 @@ const undoPreviewSchema = changePreviewSchema.extend({
   tallies: undoCountsSchema,
   /** What is undone, if it is one revision. */
   change: listedChangeSchema.nullable(),
-  /** This console ran an undo after the target's time, which may now be taken back too. */
+  /** This console ran an earlier undo after the target time, so this undo may revert that one too. */
   coversUndo: z.boolean(),
   /** The authors of the changes that were selected by author or as deletions. */
   authors: z.array(z.object({ name: z.string(), changes: count })).optional(),
@@ -72,13 +75,13 @@ const undoProgressSchema = z.object({
   undoId: z.string().regex(/^a-[a-z0-9]{1,32}$/),
   /** Where the next step begins. null: the undo is complete. */
   next: z.base64().nullable(),
-  /** The keys before `next`, which were read back. */
+  /** Counts for the keys before `next`, which were read back. */
   tallies: undoCountsSchema,
   /** The number of keys that this run has written. */
   written: count,
   /** The revisions of this undo, also of earlier runs with the same `seen`. Undoing them reverses the undo. */
   revisions: revisionSpansSchema,
-  /** Revisions that belong to this undo if the rest of their keys do. */
+  /** Revisions that count as part of this undo if their remaining keys also turn out to be restored by it. */
   undecided: inspectionCalls.Undo.answer.shape.undoneAt,
   /** The revision of the last transaction. null: there was none, or the undo is complete. */
   wroteAt: revisionSchema.nullable(),
@@ -120,7 +123,7 @@ const sumOf = (tallies: UndoCounts, some: readonly UndoOutcome[]) =>
 export const keysToWrite = (tallies: UndoCounts): number => sumOf(tallies, writtenUndoOutcomes);
 export const skippedKeyCount = (tallies: UndoCounts): number => sumOf(tallies, skippedUndoOutcomes);
 
-/** Why keys are left alone. Each follows "3 keys". */
+/** Why keys are skipped. Each phrase is printed after a count, such as "3 keys". */
 export const skipReasons = {
   writtenSince: 'written or deleted again since then',
   lock: 'used by a lock or an election',

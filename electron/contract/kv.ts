@@ -44,7 +44,7 @@ export type MissingHistory = z.infer<typeof missingHistorySchema>;
 export const revisionSchema = z.number().int().min(1);
 export const readRequestSchema = z.object({
   clusterId: clusterIdSchema,
-  /** null: everything acknowledged so far, which takes a majority. A node: that node's own state, which may be old. */
+  /** The node whose local, possibly stale state is read. null: read all acknowledged writes, which needs a majority. */
   asKnownBy: nodeIdSchema.nullable(),
   /** An earlier revision. null: the present one. */
   revision: revisionSchema.nullable(),

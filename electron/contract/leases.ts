@@ -48,7 +48,7 @@ const leaseReadSchema = readResultSchema.extend({
   found: leaseSchema.nullable(),
   /** The locks that the lease holds or waits for. */
   locks: z.array(lockSchema),
-  /** What revoking it would do, in sentences. Nodes before 0.6.0 cannot check a `plan`, so there is none. */
+  /** What revoking the lease would do, in sentences. `plan` is missing for nodes before 0.6.0, which cannot check it. */
   revocation: z.object({ runs: z.array(z.string()), warnings: z.array(z.string()), plan: planSchema.optional() }),
 });
 export type LeaseRead = z.infer<typeof leaseReadSchema>;

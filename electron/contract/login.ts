@@ -70,7 +70,7 @@ export function hostNameFrom(alias: string): string {
 export const promptSchema = z.object({
   promptId: z.string(),
   kind: z.enum(['passphrase', 'password', 'questions', 'sudo']),
-  /** The key file, or "user@address:port" with its jump hosts. Questions about the same one share an answer. */
+  /** The key file, or "user@address:port" with its jump hosts. Prompts with the same value share an answer. */
   about: z.string(),
   /** The host that is being logged in to. */
   host: z.string(),

@@ -24,7 +24,7 @@ export const membersChangeSchema = z.discriminatedUnion('kind', [
     ...ofCluster,
     nodeId: nodeIdSchema,
     ...newNode,
-    /** On the node's own host, a null `dataFolder` reuses an earlier attempt's folder, or else the old node's. */
+    /** If the node stays on its host and `dataFolder` is null, reuse an earlier attempt's folder, or else the old node's. */
     keepsDisk: z.boolean().optional(),
   }),
   /** Moves the node's data to another folder. null: the default one. */
@@ -46,7 +46,7 @@ export type QuorumAtStage = z.infer<typeof quorumAtStageSchema>;
 
 export const membersPreviewSchema = changePreviewSchema.extend({
   quorums: z.array(quorumAtStageSchema),
-  /** Fault tolerance after the change. Risks are warnings too. Missing: the hosts have no labels. */
+  /** Fault tolerance after the change. Its risks also appear in `warnings`. Missing: the hosts have no labels. */
   survival: z.array(domainToleranceSchema).optional(),
   /** Writes stop while the change is made, so it requires `acceptOutage`. */
   stopsWrites: z.boolean(),

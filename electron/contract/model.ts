@@ -228,7 +228,7 @@ export const faultViewSchema = z.object({
   links: z.array(linkSchema),
   /** The affected nodes are paused and answer nothing until the fault ends. */
   pausesNodes: z.boolean().default(false),
-  /** No quorum can count on the affected nodes. `process`: they are or may go down. `votes`: they cannot write. */
+  /** The affected nodes do not count towards a quorum. `process`: they are down or may go down. `votes`: they cannot write. */
   disables: z.enum(['process', 'votes']).optional(),
   /** The links that the fault makes slow or lossy. `delayMs` is the longest delay. */
   impairs: z.object({ links: z.array(linkSchema), delayMs: z.number(), lossRatio: z.number() }).optional(),
@@ -278,7 +278,7 @@ export const clusterViewSchema = z.object({
   /** The last applied settings. Present only while the desired settings await an apply. */
   lastApplied: configuredSettingsSchema.required().optional(),
   health: healthSchema,
-  /** What the headline describes, as keys of the symptoms of incidents. */
+  /** The keys of the incident symptoms that the health headline describes. */
   symptomKeys: z.array(z.string()).optional(),
   /** Whether clients are served. `health` includes it. Engines of earlier releases do not report this. */
   clients: clientsViewSchema.optional(),
@@ -338,9 +338,9 @@ export const clusterViewSchema = z.object({
   unfinished: z.array(z.string()),
   /** Remedies for the changes in `unfinished`. */
   remedies: remediesSchema,
-  /** Members were changed elsewhere, so an apply has the record to write even if its plan is empty. */
+  /** Members were changed elsewhere, so an apply must update the record even if its plan is empty. */
   hasUnrecordedMembers: z.boolean().optional(),
-  /** This console cannot take the record on the hosts, so its members and settings may be outdated. `unfinished` says why. */
+  /** This console cannot import the hosts' record, so its members and settings may be outdated. `unfinished` says why. */
   isBehind: z.boolean().optional(),
   /** Too many nodes are unreachable or cannot start. If that is for good, the cluster can be recovered. */
   hasLostMajority: z.boolean().optional(),

@@ -11,7 +11,7 @@ export const DAY_MS = 86_400_000;
 /** The history keeps 13 months. */
 export const HISTORY_RETENTION_DAYS = 400;
 const KEPT_MS = HISTORY_RETENTION_DAYS * DAY_MS;
-/** Clocks differ, and time passes between asking and answering. */
+/** Tolerance for clock skew, and for the time between request and response. */
 const DOUBT_MS = 10_000;
 
 /** Why the history shows less than this period, in a sentence. null: it can hold all of it. */

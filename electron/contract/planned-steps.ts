@@ -1,4 +1,4 @@
-/** The preview of the changes that have nothing to show but their steps. */
+/** The preview for changes that show only a list of steps. */
 import * as z from 'zod';
 import { alertChangeSchema } from './alerts.ts';
 import { baseCall } from './call.ts';

@@ -17,7 +17,7 @@ export const objectionsSchema = z.object({
   failure: failureSchema.optional(),
 });
 
-/** A preview that was released with another form of title or steps extends only `objectionsSchema`. */
+/** The common form of previews. Those that were released with a different title or steps extend `objectionsSchema` instead. */
 export const changePreviewSchema = z.object({
   title: z.string(),
   /** What the plan's steps do, in their order. */

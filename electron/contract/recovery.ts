@@ -25,7 +25,7 @@ const recoveredNodeSchema = z.object({
 export type RecoveredNode = z.infer<typeof recoveredNodeSchema>;
 
 const dataLossReportSchema = z.object({
-  /** The generation of the data. It is an earlier one only if nothing is left of the present one. */
+  /** The generation of the recovered data. It is an earlier generation only if nothing is left of the current one. */
   generation: z.number().int(),
   /** Every slot up to this one is certainly chosen, and kept. */
   chosenUpTo: count,
@@ -35,7 +35,7 @@ const dataLossReportSchema = z.object({
   emptySlots: count,
   /** At least this many slots were chosen and are on no disk that was read. */
   lostSlots: count,
-  /** The disks are a quorum, so no acknowledged write is lost. */
+  /** The disks that were read form a quorum, so no acknowledged write is lost. */
   isComplete: z.boolean(),
   /** No write that was acknowledged before this time is missing. null: unknown, or no write is lost. */
   knownUntilUnixMs: z.number().nullable(),
@@ -50,7 +50,7 @@ const recoveryPreviewSchema = changePreviewSchema.extend({
   account: dataLossReportSchema.nullable(),
   /** Nothing is left of the present generation, so the recovery requires `acceptLoss`. */
   losesAll: z.boolean(),
-  /** A running node has more than the disks. If saving that fails, the recovery goes on only with `acceptLoss`. */
+  /** A running node has data in memory that no disk has. If saving that data fails, the recovery requires `acceptLoss`. */
   savesMemory: z.boolean(),
   /** Missing: the engine is of an earlier release. */
   consent: recoveryConsentSchema.optional(),
@@ -59,7 +59,7 @@ export type RecoveryPreview = z.infer<typeof recoveryPreviewSchema>;
 
 const recoverySchema = z.object({
   clusterId: clusterIdSchema,
-  /** Nodes that must not survive although their hosts answer. Their disks are used unless logs differ. */
+  /** Nodes to leave out of the recovered cluster although their hosts answer. Their disks are used unless the logs differ. */
   without: z.array(nodeIdSchema).max(63).default([]),
 });
 export type RecoveryChoice = z.infer<typeof recoverySchema>;
@@ -70,7 +70,7 @@ const recoveryRequestSchema = recoverySchema.extend({
   /** The cluster's name. */
   confirmName: z.string().max(100),
   acceptLoss: z.boolean().default(false),
-  /** The preview's consent. Without it, the facts at the time of the call count. */
+  /** The preview's consent. Without it, the state at the time of the call is accepted. */
   consent: recoveryConsentSchema.optional(),
   why: z.string().max(500).nullable(),
 });

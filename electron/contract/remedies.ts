@@ -112,7 +112,7 @@ export function withoutUndoRemedies(remedies: readonly Remedy[] = []): Remedy[] 
 }
 
 /**
- * In the order of the texts beside them. Missing if there are none, and in everything from older releases. A list with
- * a kind from a later release is dropped, so that the failure or stored operation around it can still be read.
+ * In the order of the texts that they accompany. Missing if there are none, or if an older release wrote the data. A
+ * list with a kind from a later release is dropped, so that the enclosing failure or operation still parses.
  */
 export const remediesSchema = z.array(remedySchema).readonly().optional().catch(undefined);

@@ -32,7 +32,7 @@ export type RestoreSource = z.infer<typeof sourceSchema>;
 const restoreInPlaceSchema = z.object({
   clusterId: clusterIdSchema,
   source: sourceSchema,
-  /** The distance from the highest known revision. It covers writes that the console has not seen, so it has a minimum. */
+  /** Added to the highest known revision. It has a minimum, because it must cover writes that the console has not seen. */
   revisionBump: revisionBumpSchema.min(DEFAULT_REVISION_BUMP).default(DEFAULT_REVISION_BUMP),
 });
 export type RestoreInPlace = z.infer<typeof restoreInPlaceSchema>;
@@ -47,7 +47,7 @@ const restorePreviewSchema = changePreviewSchema.extend({
   facts: z.array(z.string()),
   /** null: the source is no file. */
   backup: backupContentSchema.nullable(),
-  /** The age of the data. A file without a date counts from its last change. null: unknown. */
+  /** The age of the data. For a file without a date, the time since its last change. null: unknown. */
   ageMs: z.number().nullable(),
   /** null: unknown, because no node answers or the source is no file. */
   keys: keyChangesSchema.nullable(),
@@ -99,7 +99,7 @@ export type ReplayRequest = z.input<typeof replayRequestSchema>;
 const replayedBackupSchema = z.object({ path: z.string(), name: z.string(), manifest: backupManifestSchema });
 export type ReplayedBackup = z.infer<typeof replayedBackupSchema>;
 
-/** `fraction`: of the present stage. null: unknown. */
+/** `fraction`: the progress of the current stage. null: unknown. */
 const progressSchema = z.object({ kind: z.literal('progress'), text: z.string(), fraction: z.number().nullable() });
 export type ReplayProgress = z.infer<typeof progressSchema>;
 export type ReplayEvent<Result> = ReplayProgress | (Result & { kind: 'done' });
@@ -151,8 +151,8 @@ export const restoreCalls = {
   /** Reads the source and the cluster's present keys. Changes nothing. */
   preview: baseCall.input(restoreInPlaceSchema).output(restorePreviewSchema),
   /**
-   * Stops the nodes, sets their data aside, and starts them with the source's. `confirmName` is the cluster's name.
-   * `consent`: the preview's. Without it, the facts at the time of the call count.
+   * Stops the nodes, sets their data aside, and restarts them with the source's data. `confirmName` is the cluster's
+   * name. `consent` comes from the preview. Without it, the state at the time of the call is accepted.
    */
   run: baseCall
     .input(restoreInPlaceSchema.extend({ ...confirmed, consent: restoreConsentSchema.optional(), acceptDowngrade }))

@@ -32,7 +32,7 @@ import {
 const backupScheduleSchema = z.object({ everyMs: z.number().nullish(), handling: backupHandlingSchema.optional() });
 export type BackupSchedule = z.infer<typeof backupScheduleSchema>;
 
-/** What a loss of all hosts would cost now. */
+/** The data that would be lost if all hosts were lost now. */
 const dataAtRiskSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('everything'),
@@ -72,7 +72,7 @@ export const backupsViewSchema = backupReportSchema
     notApplied: backupScheduleSchema.optional(),
     /** The last backup went to a folder on this host's own disk. */
     ownDiskOfHost: z.string().optional(),
-    /** What a node has found wrong with the destination. If it lasts, it becomes the `trouble`. */
+    /** A problem that a node has found with the destination. If it persists, it is reported as `trouble`. */
     problem: z.object({ text: z.string(), nextStep: z.string() }).optional(),
     /** Says that the archive has recently forked, or why expired backups are still at the destination. */
     warning: z.string().optional(),
@@ -128,7 +128,7 @@ export const scheduledBackupsSchema = z.object({
   backups: z.array(scheduledBackupSchema),
   /** Locations that could not be read. They may hold more backups. */
   unknown: z.array(z.object({ place: z.string(), reason: z.string() })),
-  /** What the destinations alone can restore. Engines of earlier releases leave both out. */
+  /** What can be restored from the destinations alone. Engines of earlier releases omit these fields. */
   ...restorableRangesSchema.partial().shape,
 });
 export type ScheduledBackups = z.infer<typeof scheduledBackupsSchema>;
@@ -170,7 +170,7 @@ export function describeSchedule({ everyMs, handling }: BackupSchedule): string 
   return `${often}, ${handling ? describeHandling(handling) : 'with earlier settings'}`;
 }
 
-/** Names the nodes if they differ. */
+/** Describes the schedules in effect. If the nodes follow different schedules, names the nodes of each. */
 export function describeActiveSchedule({ inEffect = [] }: BackupsView): string {
   return inEffect
     .map((one) => `${describeSchedule(one)}${inEffect.length > 1 ? ` (${formatList(one.nodes)})` : ''}`)
@@ -202,7 +202,7 @@ const WHY_UNVERIFIED = {
 const timeSince = (unixMs: number, nowUnixMs: number) =>
   formatDuration(Math.max(1000, roundDuration(nowUnixMs - unixMs)));
 
-/** Follows "data at risk if all hosts are lost:". */
+/** The text that completes the phrase "data at risk if all hosts are lost:". */
 export function describeDataAtRisk(loss: DataAtRisk, nowUnixMs: number): string {
   if (loss.kind === 'unknown') return `an unknown amount, because ${WHY_UNKNOWN[loss.cause ?? 'notReported']}`;
   if (loss.kind === 'everything')
@@ -259,7 +259,7 @@ export function describeCopies({ copies }: Pick<ScheduledBackup, 'copies'>): str
   return [...new Set(names)].join(', ');
 }
 
-/** Follows a sentence which says that the backups on the hosts are deleted. */
+/** Says which off-host backups remain. It is shown after the notice that the backups on the hosts will be deleted. */
 export function describeOffHostBackups({
   settings: { store },
   inEffect = [],

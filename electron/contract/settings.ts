@@ -39,7 +39,7 @@ export function changedSettings(before: ClusterSettings = {}, change: SettingsCh
   return clusterSettingsSchema.parse(Object.fromEntries(entries.filter(([, value]) => value != null)));
 }
 
-/** The change that leads to these settings from any others. */
+/** A change that sets or removes every setting, so that the result is `wanted` whatever the current settings are. */
 export function settingsChangeTo(wanted: ClusterSettings = {}): SettingsChange {
   return settingsChangeSchema.parse(Object.fromEntries(settingNames.map((name) => [name, wanted[name] ?? null])));
 }

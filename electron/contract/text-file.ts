@@ -2,10 +2,10 @@
 
 /** A file with a password, a token or a secret key. */
 export const SECRET_FILE_BYTES = 65_536;
-/** Longer than any value that a cluster accepts. */
+/** The maximum size of a block. It exceeds the size of any value that a cluster accepts. */
 const MAX_BLOCK_BYTES = 32 * 2 ** 20;
 
-/** Stands for bytes whose encoding is not known. A reader refuses a value that has it, and ignores it in comments. */
+/** The replacement character for bytes that could not be decoded. Parsers reject it in values, and ignore it in comments. */
 const UNREADABLE = '\ufffd';
 
 /** Why a value cannot be used. null: it was decoded. */
@@ -14,7 +14,7 @@ export function encodingProblem(value: string): string | null {
   return 'the text is not in UTF-8, UTF-16 or Windows-1252. Save the file as UTF-8';
 }
 
-/** The text, with "\n" as line end and without byte order marks. Joined files have one before each part. */
+/** Decodes the text, converts line ends to "\n", and removes all byte order marks: concatenated files have several. */
 export function decodeText(bytes: Uint8Array): string {
   return normalized(decoded(bytes, encodingOf(bytes)));
 }
@@ -79,7 +79,7 @@ function decoded(bytes: Uint8Array, { unitBytes, isLittleEndian }: Encoding): st
   if (unitBytes === 2) return new TextDecoder(isLittleEndian ? 'utf-16le' : 'utf-16be').decode(bytes);
   const text = new TextDecoder().decode(bytes);
   if (!text.includes(UNREADABLE)) return text;
-  // Line by line, because two editors may have written the file.
+  // Fall back to Windows-1252 line by line, because two editors may have written the file in different encodings.
   const western = new TextDecoder('windows-1252').decode(bytes).split('\n');
   return text
     .split('\n')
@@ -87,7 +87,7 @@ function decoded(bytes: Uint8Array, { unitBytes, isLittleEndian }: Encoding): st
     .join('\n');
 }
 
-/** Western languages have single accents between ASCII letters. Other scripts turn into whole words of them. */
+/** Western text has isolated accented letters among ASCII. Other scripts, decoded as Windows-1252, yield long non-ASCII runs. */
 function isWestern(line: string): boolean {
   return !/[^\p{ASCII}\s]{3}/u.test(line);
 }

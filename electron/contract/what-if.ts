@@ -71,7 +71,7 @@ const incidentDrillSchema = z.object({
   sentence: z.string(),
   /** For how long all writes stopped. null: no such stop is recorded. */
   stoppedMs: z.number().nullable(),
-  /** What was usual around that time, as far as it is recorded. */
+  /** The cluster's typical latencies around the time of the incident, as far as they were recorded. */
   speed: speedSchema,
   /** `step` is the verb of a step. `differences`: where the fault is not like the cause. */
   imitated: z.array(causeSchema.extend({ step: z.string(), differences: z.array(z.string()) })),
@@ -122,7 +122,7 @@ const whatIfResultSchema = z.object({
 });
 export type WhatIfResult = z.infer<typeof whatIfResultSchema>;
 
-/** A warning if the simulator misses the recorded stop of writes by more than a factor of two. */
+/** Warns if the simulated write downtime differs from the recorded downtime by more than a factor of two. */
 export function simulationWarnings(
   { stoppedMs }: Pick<IncidentDrill, 'stoppedMs'>,
   [asItIs]: readonly VariantResult[],

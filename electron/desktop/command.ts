@@ -1,4 +1,4 @@
-/** `synod start` or `synod demo`, if one of them has started the application. */
+/** Reports to the `synod start` or `synod demo` command, if one of them has started the application. */
 import { writeSync } from 'node:fs';
 import { app } from 'electron';
 import { WINDOW_REPORTS, STARTED_BY_COMMAND_SWITCH } from '../cli/electron-line.ts';

@@ -100,7 +100,8 @@ export class EngineProcess {
       );
       return;
     }
-    // 0: another program's engine has stopped. Restarting joins its successor or opens an engine of our own.
+    // Exit code 0 is no crash: another program's engine has stopped. The restart joins its successor or opens our own
+    // engine.
     if (code !== 0) this.#deathsAtMs.push(Date.now());
     if (this.#deathsAtMs.filter((atMs) => Date.now() - atMs < 60_000).length > MAX_DEATHS_A_MINUTE)
       void this.#askToRetry(

@@ -120,7 +120,7 @@ function relay(port: MessagePortMain, socket: WebSocket, onEnd: () => void): voi
   socket.on('message', (data: Buffer, isBinary) => port.postMessage(isBinary ? new Uint8Array(data) : data.toString()));
   socket.on('error', () => socket.terminate());
   socket.on('close', onEnd);
-  // After a reload the window has another port.
+  // A reload closes this port and opens another. That is not a lost engine, so do not call `onEnd`.
   port.on('close', () => {
     socket.off('close', onEnd);
     socket.close();

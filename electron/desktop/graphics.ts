@@ -27,7 +27,8 @@ export function restartIfBlank(window: BrowserWindow, drawn: Promise<void>): voi
   if (!isRestarted && (isRemembered() || app.commandLine.hasSwitch('disable-gpu'))) return;
   void isDrawnInTime(window, drawn).then((isInTime) => {
     if (!isInTime && !isRestarted) restart();
-    // If the window is late without the driver too, the cause lies elsewhere, such as a locked screen.
+    // Remember only if disabling the graphics driver helped. Otherwise the delay has another cause, such as a locked
+    // screen.
     if (isInTime && isRestarted) remember();
   });
 }
@@ -41,7 +42,7 @@ function isDrawnInTime(window: BrowserWindow, drawn: Promise<void>): Promise<boo
       const patienceMs = Math.max(DRAWN_WITHIN_MS, process.uptime() * 1000);
       const timer = setTimeout(() => {
         if (window.isDestroyed()) return;
-        // No driver draws a minimized window.
+        // A minimized window is never drawn, so restart the timer when it is restored.
         if (window.isMinimized()) window.once('restore', () => timer.refresh());
         else resolve(false);
       }, patienceMs);

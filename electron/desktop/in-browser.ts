@@ -71,7 +71,7 @@ async function offerAddress(address: string): Promise<void> {
     title: 'Synod',
     message: 'Open this address in a browser. It works only once.',
     detail: address,
-    // Copying alone would not do: Wayland may refuse the clipboard to a program without a window.
+    // Copying is not enough, because Wayland may deny clipboard access to a program without a window.
     buttons: ['Open in the default browser', 'Copy address', 'Close'],
     cancelId: 2,
     noLink: true,

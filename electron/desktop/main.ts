@@ -114,7 +114,7 @@ function main(): void {
   // A Mac sends the link that starts the application as an event, before Electron is ready.
   app.once('open-url', (_event, url) => (link = screenLinkIn([url])));
   void app.whenReady().then(async () => {
-    // A command makes the offer itself, in its terminal.
+    // If a `synod` command has started the application, that command offers the browser in its terminal.
     const offer = isStartedByCommand ? null : offerBrowserIfLate();
     const window = start(await secretCipherOf(safeStorage, desktopConventions), link);
     const drawn = whenDrawn(window);

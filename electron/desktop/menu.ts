@@ -23,7 +23,10 @@ function quitItem(): Item {
   return { label: 'Quit', accelerator: 'Ctrl+Q', click: () => app.quit() };
 }
 
-/** The system's own panel has no room for licences. A Mac keeps it, as "About Synod" in the application's menu. */
+/**
+ * Opens the About page, because the system's About panel has no room for licences. On a Mac that panel remains "About
+ * Synod", so this item is "Licences".
+ */
 function aboutItem(isMac: boolean, contents: () => WebContents | null): Item {
   return { label: isMac ? 'Licences' : 'About Synod', click: () => void contents()?.loadURL(`${APP_ORIGIN}/#/about`) };
 }

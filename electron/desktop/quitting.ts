@@ -22,7 +22,7 @@ export async function quitNow({ restartWith }: { restartWith?: string } = {}): P
   reportToCommand('quit');
   if (restartWith !== undefined) {
     app.releaseSingleInstanceLock();
-    // After app.relaunch(), Linux denies the sandbox's helper its rights. Electron then crashes where it needs them.
+    // Avoid app.relaunch(): on Linux, the sandbox helper then lacks its privileges, and Electron crashes if it needs them.
     spawn(process.execPath, [`--${restartWith}`, ...process.argv.slice(1)], { stdio: 'inherit', detached: true });
   }
   app.exit();

@@ -1,7 +1,7 @@
 /** Links to screens, such as synod://console/#/cluster/c-ab12cd34/journal. They open the application. */
 import { APP_ORIGIN } from './origin.ts';
 
-/** Longer arguments of a second start crash the running application in Chromium. */
+/** If a second instance is started with longer arguments, Chromium crashes the running application. */
 const MAX_LENGTH = 2000;
 
 export function hasOverlongLink(words: readonly string[]): boolean {

@@ -1,4 +1,4 @@
-/** Encrypts with the operating system's keyring, by Electron's newer calls where it has them. Both read the same data. */
+/** Encrypts with the operating system's keyring, using Electron's newer API if available. Both APIs use the same data format. */
 import type { SafeStorage } from 'electron';
 
 export interface SecretCipher {
@@ -11,7 +11,7 @@ type Older = 'isEncryptionAvailable' | 'encryptString' | 'decryptString';
 type Newer = 'isAsyncEncryptionAvailable' | 'encryptStringAsync' | 'decryptStringAsync';
 export type Keyring = Pick<SafeStorage, Older> | Pick<SafeStorage, Newer>;
 
-/** Without a keyring, Chromium on Linux uses a key that everybody knows, and marks the data with this. */
+/** The prefix of data that Chromium on Linux has encrypted with its publicly known key, because it found no keyring. */
 const FIXED_KEY_MARK = 'v10';
 
 /** null: the system offers no encryption that protects anything. */

@@ -1,4 +1,4 @@
-/** The page's theme, for the window around it. It is kept in a file, because the window is made before the page runs. */
+/** Applies the page's theme to the window. The theme is saved in a file, because the window is created before the page runs. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { app, ipcMain, nativeTheme } from 'electron';

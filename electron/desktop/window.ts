@@ -49,7 +49,7 @@ export function createWindow(options: WindowOptions): BrowserWindow {
       spellcheck: false,
     },
   });
-  // Not at 'ready-to-show': on Wayland a hidden window may never be drawn. By now the page has set its theme.
+  // Show the window once the page has loaded and set its theme. On Wayland, a hidden window may never get 'ready-to-show'.
   window.webContents.once('did-stop-loading', () => {
     window.setBackgroundColor(pageBackground());
     if (isMaximized) window.maximize();
@@ -79,7 +79,7 @@ export function whenDrawn(window: BrowserWindow): Promise<void> {
   const { webContents } = window;
   const frame = 'new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(() => drawn())))';
   return new Promise((resolve) => {
-    // Either may be missing: the event on Wayland, and the frames while the window is covered.
+    // Accept either sign: 'ready-to-show' may never fire on Wayland, and a covered window gets no animation frames.
     window.once('ready-to-show', () => resolve());
     webContents.on('did-finish-load', () => void webContents.executeJavaScript(frame).then(resolve, () => {}));
   });
@@ -94,7 +94,7 @@ function reloadWhenLost(contents: WebContents): void {
   contents.on('render-process-gone', (_event, { reason }) => {
     const isAgain = Date.now() - lostAtMs < 10_000;
     lostAtMs = Date.now();
-    // Later, because during the event the page's frame still exists.
+    // Defer the reload, because the page's frame still exists during this event.
     if (reason !== 'clean-exit' && !isAgain) setImmediate(() => contents.reload());
   });
 }

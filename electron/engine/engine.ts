@@ -207,7 +207,8 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     router,
     callers: new EngineCallers({ operations, prompts, fleet }),
     close: async () => {
-      // This aborts running operations. Some wait for calls on connections, which end when those are closed below.
+      // Aborts running operations. Do not await them yet: some wait for calls that end only when the connections close
+      // below.
       const ended = Promise.all([operations.close(), control.follower.close()]);
       stopWatching();
       probes.stop();
@@ -216,7 +217,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
       crashes.stop();
       prompts.close();
       await Promise.all([postMortems.close(), drills.close(), control.formerWatch.close(STAND_DOWN_MS)]);
-      // Enough time to delete the keys of a drill and to release locks on hosts. Closing the connections ends the rest.
+      // Give operations time to delete a drill's keys and to release locks on hosts. Closing the connections ends the rest.
       await Promise.race([ended, new Promise((resolve) => setTimeout(resolve, PARTING_MS).unref())]);
       await control.auditCopies.settle();
       faults.commands.close();

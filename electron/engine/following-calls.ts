@@ -9,7 +9,7 @@ const namesSchema = z
   .partial();
 const inputSchema = namesSchema.extend({ change: namesSchema.optional().catch(undefined) });
 
-/** Screens repeat these calls. They begin no change, so a copy that is as current as the last samples is enough. */
+/** Calls that screens poll. They begin no change, so they force no sync: a record as recent as the last samples is enough. */
 const REPEATED = new Set(['preview', 'previewMembers', 'offers', 'series', 'list', 'scheduled', 'lastRehearsals']);
 
 export function recordSyncingCalls(store: FleetStore, follower: RecordSyncer) {

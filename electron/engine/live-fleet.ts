@@ -28,7 +28,7 @@ import { unfinishedChangesOf } from './state/store/unfinished-change.ts';
 const SECOND_MS = 1000;
 /** Milliseconds between two snapshots, so that a sample is on the screen within 400 ms. */
 const SNAPSHOT_INTERVAL_MS = 250;
-/** A console whose timer is this late counts as slow, until its hosts have had time to report again. */
+/** If its timer fires this late, the console counts as slow until its hosts have had time to report again. */
 const LATE_MS = 1500;
 const RECOVERY_MS = 8000;
 const ENDED_OPERATIONS_SHOWN = 20;
@@ -338,7 +338,7 @@ export class LiveFleet {
     const state = this.#options.agents.stateOf(hostId);
     if (state?.kind !== 'lost') return null;
     const failure = failureOf(state.reason, { host: this.#options.hosts.get(hostId).name });
-    // A channel that cannot be opened in time is silence, too.
+    // A timeout while opening the channel also counts as a silent host.
     return failure.kind === 'silent' || failure.kind === 'timeout' || isBlockingFailure(failure) ? failure : null;
   }
 

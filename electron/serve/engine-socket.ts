@@ -16,11 +16,11 @@ import { FailureError } from '../engine/state/failures/failure.ts';
 import { ADDRESS_PATH, INTRODUCES_HEADER, OPENED_BY_HEADER } from './socket-protocol.ts';
 import { engineSocketPath } from './socket-server.ts';
 
-// An import of this module would also load Node's `fetch`, which takes a tenth of a command's start.
+// A normal import of `node:http` would also load Node's `fetch`, which takes a tenth of a command's startup time.
 const { get } = process.getBuiltinModule('node:http');
 
 const CONSOLE_PATIENCE_MS = 5000;
-/** Many commands that start together keep the computer busy, and nobody may be there to try again. */
+/** Commands wait longer than consoles: many may start at once and slow the computer down, and nobody may be there to retry. */
 const COMMAND_PATIENCE_MS = 30_000;
 /** A killed engine left the socket behind, or the engine is closing it. */
 const NOBODY_THERE: ReadonlySet<string | undefined> = new Set(['ECONNREFUSED', 'ENOENT', 'ECONNRESET', 'EPIPE']);

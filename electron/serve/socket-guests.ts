@@ -14,7 +14,7 @@ const { createServer } = process.getBuiltinModule('node:http');
 export interface SocketOptions {
   /** Returns a new address of the console for a browser. null: there is no such console. */
   readonly newUrl?: () => string | null;
-  /** A command has opened the engine. Nobody would see an operation whose command has ended, so it is stopped. */
+  /** A command opened the engine. An operation is then stopped when its command exits, because nobody would see it. */
   readonly isOfCommand?: boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
- * What is said on the engine's socket besides the contract. A guest that sends `INTRODUCES_HEADER` and gets `OPENED_BY_HEADER` back
- * describes itself as a `Caller` in its first message. Earlier releases send neither.
+ * The handshake on the engine's socket. A guest that sends `INTRODUCES_HEADER` and gets `OPENED_BY_HEADER` back
+ * describes itself as an `EngineCaller` in its first message. Earlier releases send neither header.
  */
 
 export const INTRODUCES_HEADER = 'synod-introduces';

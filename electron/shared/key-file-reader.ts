@@ -14,7 +14,7 @@ export const MAX_KEY_FILE_BYTES = 256 * 2 ** 20;
 /** JSON takes up to six characters for a byte. */
 const MAX_ENTRY_LENGTH = 6 * MAX_REQUEST_BYTES + 1024;
 const MIN_ENTRY_BYTES = '{"key":"k","value":""}'.length;
-/** Among so many repeated fingerprints, nearly all belong to repeated keys. */
+/** Check at most this many repeated fingerprints. Nearly all of that many come from duplicate keys, not hash collisions. */
 const MAX_SUSPECTS = 20;
 
 export class KeyFileError extends Error {

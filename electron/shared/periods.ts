@@ -6,7 +6,7 @@ export interface Episode<T> extends Period {
   readonly parts: readonly T[];
 }
 
-/** One good second does not end an episode. */
+/** Items at most this far apart form one episode, so a single healthy second does not end it. */
 const SAME_EPISODE_MS = 1500;
 
 export const periodMs = (period: Period) => period.toUnixMs - period.fromUnixMs;

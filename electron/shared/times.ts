@@ -3,7 +3,7 @@ import { DAY_MS } from '../contract/period.ts';
 import { readDuration, type ParseFailure } from '../contract/quantities.ts';
 import { splitTime, TWO_ZONES_ERROR, type TimeFields } from './written-time.ts';
 
-/** The longest wait for a 29 February. */
+/** The longest possible gap between two leap days. */
 const SEARCHED_DAYS = 8 * 366;
 /** Keyed by zone, because they are slow to make. */
 const offsetFormats = new Map<string | undefined, Intl.DateTimeFormat>();
@@ -33,7 +33,8 @@ export function readPeriodEnd(from: string, to: string, context: TimeContext): n
     context,
     fromUnixMs,
   );
-  // After a start with a date or a zone, "14:05" is the next time that the clock showed that, however long ago.
+  // If the start has a date or a zone, an end such as "14:05" means the first 14:05 after the start, however long ago that
+  // was.
   const isDated = (ageIn(from) === null && !isTimeOfDay(start)) || namesZone(start);
   if (typeof next !== 'number') return isDated ? next : toUnixMs;
   // At 14:05, "from 14:00 to 14:30" ends now, not yesterday.

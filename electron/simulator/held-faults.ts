@@ -17,8 +17,8 @@ const LINK_STREAM = 4;
 type FaultAction = Extract<Action, { ttlMs: number }>;
 
 /**
- * The simulator has no packets and no connections. Of those faults it plays only the full cuts: of links, and of all clients.
- * A link that loses large packets stalls at the first value that does not fit into a small one.
+ * The simulator has no packets or connections, so it supports only those network faults that fully cut a link or all
+ * clients. A link that loses large packets counts as cut if the values do not fit into a small packet.
  */
 export function canSimulate(action: FaultAction, valueBytes: number): boolean {
   const { kind } = action;

@@ -20,7 +20,7 @@ import { SimulatedFaults, canSimulate } from './held-faults.ts';
 import { SimulatedWriters } from './writers.ts';
 
 const ASK_AGAIN_MS = 500;
-/** A real step takes at least a round trip over SSH. Here the time lets it take effect before the next one. */
+/** A real step takes at least one SSH round trip. In the simulator, this delay lets each step take effect before the next. */
 const ACTING_MS = 100;
 
 export class DrillPlayer {
@@ -116,7 +116,7 @@ export class DrillPlayer {
     return events[event];
   }
 
-  /** The returned function tells whether a member has applied more than any had decided at this call. */
+  /** Returns a predicate: has a member applied past the highest slot that any member had decided at the time of this call? */
   #watchCatchUp(): (member: number) => boolean {
     const { members, nodes } = this.#cluster;
     const head = Math.max(...members.map(({ decidedUpTo }) => decidedUpTo));

@@ -35,7 +35,8 @@ export function simulateDrill({ text, seed, model, latencies }: SimulatorRequest
     const unhealed = player.recover(RECOVERY_TIMEOUT_MS) ? [] : ['The simulated cluster did not recover.'];
     const isWhole = steps.length === drill.steps.length && skipped.length + unhealed.length === 0;
     checkHistory(cluster.world.history);
-    // The world's log throws as soon as a chosen value is lost, and `checkHistory` unless the calls are linearizable.
+    // Both checks have passed here: the world's log throws if a chosen value is lost, and `checkHistory` if the calls are
+    // not linearizable.
     const figures = { ...measured(), lostWrites: 0, lateWrites: player.writers.lateWrites, linearizable: true };
     const simulated = drill.expect.filter(({ needs }) => needs === undefined);
     return { ...drillVerdictOf(simulated, { figures, ended, unhealed }), ...connectivity(), figures, isWhole };

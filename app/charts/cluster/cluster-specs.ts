@@ -1,4 +1,4 @@
-/** The charts of a cluster, from what its clients get down to its hosts. */
+/** The charts of a cluster, ordered from client-facing metrics down to host metrics. */
 import type { MembershipPeriod } from '../../../electron/contract/history.ts';
 import { type MetricName, metricNamed, metrics, splitSeriesKey } from '../../../electron/contract/metrics.ts';
 import { nodeColour } from '../../ui/node-colour.ts';
@@ -7,7 +7,10 @@ import { chartStyleOf } from '../chart-styles.ts';
 import type { ChartSpec } from '../use-chart.ts';
 import { lagSeriesKey, lagSpans, REACHED_SLOT_SERIES, withLagSeries } from './progress.ts';
 
-/** A node that reports the second metric and not the first had nothing to measure. Earlier releases count no calls. */
+/**
+ * Maps a metric to a second metric that shows that the node is alive. A node that reports only the second is idle.
+ * Earlier releases do not count calls.
+ */
 const signsOfLife: Readonly<Record<string, string>> = {
   commitP99Ms: 'decidedUpTo',
   fsyncP99Ms: 'decidedUpTo',
@@ -41,12 +44,12 @@ export function chartOfMetric(metric: MetricName, members: readonly MembershipPe
   }
   const chart = { ...chartStyleOf(metric), lines: [...lines.values()] };
   if (metric !== 'decidedUpTo') return chart;
-  // This line covers the nodes that are in sync, so a node's colour appears only where it falls behind.
+  // This line is drawn over the lines of the nodes that are in sync, so a node's colour shows only where it lags.
   const reached = { ...themedChartLine(REACHED_SLOT_SERIES, 'committed', 'dim'), isFilled: true } as const;
   return { ...chart, lines: [...chart.lines, reached], derive: withLagSeries, annotate: lagSpans };
 }
 
-/** One chart for each metric of these series. All nodes are drawn, for comparison. Leader and service have lanes instead. */
+/** One chart for each metric in `series`, with all nodes for comparison. Leader and availability are shown as lanes instead. */
 export function chartsOfSeries(series: readonly string[], members: readonly MembershipPeriod[]): ChartSpec[] {
   return [...new Set(series.map((key) => splitSeriesKey(key).metric))]
     .filter((metric): metric is MetricName => metricNamed(metric)?.title !== undefined)

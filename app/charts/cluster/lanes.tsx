@@ -21,7 +21,10 @@ const serviceStyles = {
   stopped: { text: 'not served', colour: 'var(--color-bad)', severity: 2 },
 } as const;
 
-/** Nodes are sampled at different times, so they seem to disagree this long after each election. */
+/**
+ * Shorter disagreements about the leader are ignored. They follow each election, because nodes are sampled at different
+ * times.
+ */
 const SAMPLING_MS = 3000;
 
 /** Each incident underlines its period, and links to its page. */

@@ -10,7 +10,7 @@ import type { TimelineSpan } from '../spans.tsx';
 const DECIDED = '/decidedUpTo';
 /** The samples of one row were taken within this time. */
 const SKEW_MS = 2000;
-/** A row's samples do not stay further apart than this for many consecutive rows. */
+/** A tighter bound on the skew of a row's samples. Sampling alone does not exceed it for many consecutive rows. */
 const DEFAULT_SKEW_MS = 1500;
 const STEADY_ROWS = 5;
 
@@ -20,8 +20,8 @@ export const REACHED_SLOT_SERIES = 'log/reached';
 export const lagSeriesKey = (decided: string) => decided.replace(DECIDED, '/lag');
 
 /**
- * A node lags if it lacks slots that another one had `SKEW_MS` earlier, or steadily a little less. The others get the slot that all of them have
- * reached. Adds a series with each node's lag.
+ * Adds a series with each node's lag. A node lags if it lacks slots that another node had `SKEW_MS` earlier, or if it
+ * stays more than `DEFAULT_SKEW_MS` behind. The other nodes are drawn at the slot that they have all reached.
  */
 export function withLagSeries(rows: readonly SampleRow[]): readonly SampleRow[] {
   const keys = Object.keys(rows.at(-1)?.columns ?? {}).filter((key) => key.endsWith(DECIDED));
@@ -41,7 +41,7 @@ export function withLagSeries(rows: readonly SampleRow[]): readonly SampleRow[] 
   };
   let earlier = -1;
   const lagging = rows.map(({ t }, at) => {
-    // Neighbouring rows of a long period may hold the end of one interval and the beginning of the next.
+    // Go back at least two rows: in a long period, adjacent rows may hold one interval's end and the next one's start.
     while (earlier < at - 2 && (rows[earlier + 1]?.t ?? t) <= t - SKEW_MS) earlier += 1;
     // After a restore the log begins anew, at a lower slot.
     const due = (heads[earlier] ?? 0) > (heads[at] ?? 0) ? 0 : (heads[earlier] ?? 0);
@@ -73,14 +73,14 @@ export function withLagSeries(rows: readonly SampleRow[]): readonly SampleRow[] 
   return columnsToRows({ atUnixMs: rows.map(({ t }) => t), series: Object.fromEntries(series) });
 }
 
-/** A lag that has ended has 0 as its last value. One that grows is larger by now. */
+/** Describes a lag by its peak if it has ended (last value 0), and with "at least" if it is still growing. */
 function lagText(slots: readonly number[]): string {
   const [before = 0, last = 0] = slots.slice(-2);
   if (last === 0) return `up to ${plural(Math.max(...slots), 'slot')}`;
   return `${last > before ? 'at least ' : ''}${plural(last, 'slot')}`;
 }
 
-/** Names each lag, however small it is beside the log, and each time in which only some nodes gave no samples. */
+/** Labels each lag, even one too small to see in the curve, and each period in which some but not all nodes sent no samples. */
 export function lagSpans(recording: Recording, lines: readonly ChartLine[]): TimelineSpan[] {
   const { rows, fromUnixMs } = recording;
   const ofAll = findDataGaps(recording, (row) => lines.some(({ series }) => seriesValueAt(row, series) !== null));

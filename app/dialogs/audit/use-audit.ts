@@ -3,7 +3,7 @@ import type { AuditEntry, AuditQuery } from '../../../electron/contract/audit.ts
 import { useOperations } from '../../live/operations.ts';
 import { calls, refetchOnChange } from '../../state/calls.ts';
 
-/** The operations of other consoles are not announced. */
+/** The polling interval. The engine sends no notification for the operations of other consoles. */
 const ASK_AGAIN_MS = 5000;
 
 /** Audit entries, newest first. Requested again whenever an operation starts or ends. */

@@ -21,7 +21,7 @@ export function useBackupSource(first?: string) {
   const [picked, pick] = useState<Picked | null>(first === undefined ? null : { from: first });
   const [identity, setIdentity] = useState('');
   const folder = useFolderBrowser();
-  // A file of `cluster backup` may be encrypted under any name, so the key is also offered on request.
+  // A file written by `cluster backup` may be encrypted whatever its name, so the operator can ask to enter a key.
   const [hasKey, setHasKey] = useState(false);
   const isEncrypted = picked !== null && (hasKey || picked.from.endsWith('.age'));
   const isPlain = picked !== null && isLocalPath(picked.from) && !isEncrypted;

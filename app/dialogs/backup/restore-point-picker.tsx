@@ -91,7 +91,7 @@ function Periods({ found, source }: { found: ScheduledBackups; source: RestorePo
             isPicked={hasSeveral && clusterId === source.cluster}
             onClick={() => {
               source.form.set({ pickedId: clusterId });
-              // The current history may have a revision of the same number.
+              // Select a discarded history by time, because the current history may have a revision with the same number.
               if (isDiscarded) source.form.set({ kind: 'time', text: new Date(to.atUnixMs).toISOString() });
               else source.form.set({ kind: 'revision', text: String(to.revision) });
             }}
@@ -177,7 +177,7 @@ function TargetForm({ source }: { source: RestorePointSource }) {
   );
 }
 
-/** With the fields for S3, the form fills the dialog. */
+/** Scrolls the element into view. With the S3 fields, the form alone fills the dialog. */
 function scrollTo(element: HTMLElement | null): void {
   element?.scrollIntoView({ block: 'nearest' });
 }

@@ -36,7 +36,7 @@ export function parseRestoreTarget(
   return atUnixMs > nowUnixMs ? 'this time is in the future' : { kind, atUnixMs: Math.floor(atUnixMs) };
 }
 
-/** `into`: the cluster whose data is replaced. `unfinished`: the revision of its restore that is to be continued. */
+/** `into`: the cluster whose data is replaced. `unfinished`: the target revision of an unfinished restore to continue. */
 export function useRestorePoint({
   into,
   unfinished,

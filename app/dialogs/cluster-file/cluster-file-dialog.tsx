@@ -103,7 +103,7 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
   );
 }
 
-/** New hosts come into the fleet first. Then the file is planned again. */
+/** If the file names new hosts, they are first added to the fleet. Then the file is planned again. */
 const filePreview: PreviewConfig<ClusterFileInput, ClusterFilePlan> = {
   button: { label: 'Show the plan' },
   ask: calls.clusterFiles.plan.call,

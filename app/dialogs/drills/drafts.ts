@@ -5,7 +5,7 @@ import { persistedStore } from '../../state/preferences.ts';
 const drillDraftsSchema = z.object({
   /** The open drill: a name in the library, or a key of `texts`. null: the first of the library. */
   opened: z.string().nullable(),
-  /** Changed drills by name. Those that are not in the library have a space in their key, which no name has. */
+  /** Edited drills, keyed by name. A drill that is not in the library gets a key with a space, which no name contains. */
   texts: z.array(
     z.tuple([
       z.string(),

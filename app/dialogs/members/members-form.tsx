@@ -17,7 +17,7 @@ export function MembersFormView({ form, cluster }: { form: MembersForm; cluster:
   const nameOf = (hostId: string) => hosts.find((host) => host.hostId === hostId)?.name ?? hostId;
   const replaced = kind === 'replace' ? cluster.nodes.find((node) => node.nodeId === fields.nodeId) : undefined;
   const isOwn = (host: HostView) => host.hostId === replaced?.hostId;
-  // An interrupted change is continued on the host of its node, which does not vote yet.
+  // Hosts with a non-voting node count as free, so that an interrupted change can continue on that node's host.
   const free = hosts.filter(
     (host) => isOwn(host) || cluster.nodes.every((node) => node.hostId !== host.hostId || node.standing !== 'voter'),
   );

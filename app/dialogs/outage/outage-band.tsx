@@ -1,4 +1,4 @@
-/** The warning on a cluster's card that it does not serve its clients, with buttons for what ends the outage. */
+/** The warning on a cluster's card that the cluster is not serving clients, with buttons for the remedies. */
 import { formatDuration } from '../../../cluster-node/shared/contract/common/wording.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { Outage } from '../../live/outages.ts';

@@ -20,7 +20,7 @@ export interface RecommendedAction {
 
 /** Nobody would read more buttons than this in an emergency. */
 const MAX_ACTIONS = 2;
-/** What fits into a line of the smaller windows. */
+/** The number of characters that fit on one line of a small window. */
 const MAX_CHARACTERS = 130;
 const TRIAL_DOWN = 'The trial hosts are not running. They stop when this computer restarts, but keep their data.';
 const TEST_IDS: Partial<Record<Remedy['kind'], string>> = { healFaults: 'heal-all', recoverCluster: 'outage-recover' };

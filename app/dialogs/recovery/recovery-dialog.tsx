@@ -83,7 +83,7 @@ function NodesLeft(props: {
   onWithout: (nodeIds: string[]) => void;
 }) {
   const { nodes, without, onWithout } = props;
-  // The buttons stand beside what they change.
+  // Move the column `afterwards` to the end, next to the buttons that change it.
   const { afterwards, ...facts } = recoveredColumns;
   const hasChoice = nodes.filter(({ survives }) => survives).length > 1;
   return (

@@ -18,7 +18,7 @@ import { followStream } from '../follow.ts';
 import { fixedPeriodChoice, formatPeriodChoice } from '../period-choice.ts';
 import { isNotifying, notifyDesktop } from './notify.ts';
 
-/** Newest first. Only those of clusters and hosts that are still in the fleet: a later one may have the same name. */
+/** Newest first. Omits the incidents of clusters and hosts that have left the fleet, because their names may be reused. */
 export const incidentsStore = createStore<readonly Incident[]>([]);
 
 /** After a long absence only the newest incidents get a notification. The Incidents screen lists all. */

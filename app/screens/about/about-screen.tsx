@@ -9,7 +9,7 @@ import {
 } from '../../../electron/shared/notices.ts';
 import { Card } from '../../ui/card.tsx';
 
-/** The build writes the module after this bundle, whose packages it lists. */
+/** The notices are a separate module, because they list this bundle's packages and so are written after it is built. */
 async function loadNotices(): Promise<LicenceNotices> {
   const address = new URL(NOTICES_MODULE, document.baseURI).href;
   return ((await import(/* @vite-ignore */ address)) as { default: LicenceNotices }).default;

@@ -4,7 +4,7 @@ import { inRestartOrder } from '../../../electron/shared/restart-order.ts';
 import { MessageList } from '../../ui/message-list.tsx';
 import { Swatch } from '../../ui/swatch.tsx';
 
-/** A node whose host does not answer is not restarted at all. */
+/** The conditions in which a node counts as not working. A node whose host does not answer is not restarted at all. */
 const OUT = new Set<NodeView['condition']>(['minority', 'paused', 'stopped', 'failed', 'starting']);
 
 /** Explains a restart of all nodes one by one: the order, and how many failures the quorum tolerates meanwhile. */

@@ -97,7 +97,7 @@ export function AddHostDialog(props: {
   );
 }
 
-/** Whether the address or login must be corrected, because no answer from the operator can help. */
+/** Whether the operator must correct the address or login, because a password or other answer cannot help. */
 function needsCorrection({ reachability: { state, failure } }: HostView): boolean {
   return state === 'unreachable' || (state === 'authFailed' && !loginProblemOf(failure).takesSecret);
 }

@@ -3,7 +3,7 @@ import { formatLabels } from '../../../electron/contract/labels.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { HostReachability } from '../../ui/condition.tsx';
 
-/** A host without a node is contacted only when needed. So after a start of the engine its state is unknown, without a failure. */
+/** A host without a node is contacted only on demand, so after an engine start its state is unknown. It counts as usable. */
 export function isUsableHost({ reachability: { state, failure } }: HostView): boolean {
   return state === 'reachable' || (state === 'unknown' && failure === null);
 }

@@ -31,7 +31,7 @@ function Explained({ explanation, clusterId }: { explanation: IncidentExplanatio
   const isMain = ({ cause }: CauseFinding) => cause === reasons[0]?.cause;
   const [main, ...alike] = reasons.filter(isMain);
   const more = reasons.filter((one) => !isMain(one)).length;
-  // A leak that has done no harm yet is not a cause, but it has a next step.
+  // Without a main cause, show all next steps: a leak that has done no harm yet is not a cause, but it has a next step.
   const mainSteps = main ? todo.filter(isMain) : todo;
   // Each next step appears once: those of the main cause at the top, the others with their evidence.
   const advised = new Set(
@@ -153,7 +153,7 @@ function NextStep({ finding, clusterId }: { finding: CauseFinding; clusterId: st
   const { nextStep, remedies = [], nodeIds } = finding;
   const cluster = useCluster(clusterId ?? '');
   if (nextStep === undefined) return null;
-  // This page has the journal of the period.
+  // Remedies that show logs link to this page, which has the logs of the period.
   const journals = remedies
     .filter(({ kind }) => kind === 'showLog')
     .map(({ node = 'the node' }) => ({

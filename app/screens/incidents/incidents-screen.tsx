@@ -103,10 +103,10 @@ function Table({ clusterId }: { clusterId: string | undefined }) {
   const members = useHistoryCoverage().data?.find((one) => one.clusterId === clusterId)?.members ?? [];
   const all = useStore(incidentsStore);
   const listed = all.filter((one) => clusterId === undefined || concernsCluster(one, clusterId, members));
-  // Incidents can only be marked all at once.
+  // Incidents can only be marked as read all at once, so this is done only if the list shows every unread incident.
   const unread = countUnreadIncidents(listed) === countUnreadIncidents(all) ? countUnreadIncidents(all) : 0;
   useEffect(() => {
-    // With a query, the list is only shown until the period is fixed.
+    // If the URL has a query, the list appears only briefly before the period is fixed, so nothing is marked as read.
     if (unread > 0 && !document.hidden && currentQuery() === '') markIncidentsRead();
   }, [unread]);
   return (
@@ -140,7 +140,7 @@ function useFixedPeriod(clusterId: string | null): ClusterPeriod | null {
     : null;
 }
 
-/** An address from another console may have the number of a different incident. */
+/** Checks the incident's time too, because in a URL from another console its number may refer to a different incident. */
 const isWithin = ({ beganAtUnixMs, endedAtUnixMs }: Incident, { fromUnixMs, toUnixMs }: Period) =>
   beganAtUnixMs <= toUnixMs && (endedAtUnixMs ?? toUnixMs) >= fromUnixMs;
 

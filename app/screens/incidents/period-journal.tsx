@@ -85,7 +85,7 @@ export function PeriodJournalCard(props: {
   );
 }
 
-/** The column of names shows the host here, so the program's name goes into the line. */
+/** The name column shows the host here, so the program's name is prepended to the line. */
 function lineOf(entry: PeriodJournal['entries'][number]): JournalLine {
   const { identifier, line } = entry;
   return { ...entry, leftOut: 0, identifier: null, line: identifier === null ? line : `${identifier}: ${line}` };

@@ -132,7 +132,7 @@ function go(route: Route, title: string, about: string, alias = ''): PaletteEntr
 }
 
 function act({ action, title, targetId, alias }: AvailableAction, about: string): PaletteEntry {
-  // Not for an empty query, even if it was used recently: Stop and Kill must be asked for.
+  // Actions are never listed for an empty query, even if recently used: the operator must search for Stop and Kill.
   const strictly =
     action.kind === 'clusterDestroy'
       ? { onlyFor: /\b(destroy|delete cluster)\b/i, alias: 'delete cluster' }

@@ -13,7 +13,7 @@ import { fuzzySearch } from './search.ts';
 
 const SHOWN = 40;
 
-/** The dialog would move the focus a frame later, and lose what is typed until then. */
+/** Focuses the input on mount. The dialog would do so a frame later, and anything typed until then would be lost. */
 const focusAtOnce = (input: HTMLInputElement | null) => input?.focus();
 
 export function CommandPalette({ onClose }: { onClose: () => void }) {
@@ -89,7 +89,7 @@ function Mark({ kind }: { kind: PaletteEntry['kind'] }) {
   return <Icon aria-hidden className="size-3.5 shrink-0 text-faint" />;
 }
 
-/** Actions that the engine lists later come last. If they moved the other entries, Enter could select the wrong one. */
+/** Actions that arrive later than this are listed last. If they moved other entries, Enter could select the wrong one. */
 const LATE_AFTER_MS = 500;
 
 /** The entries, in groups that are ranked separately. The actions of each cluster are added when the engine lists them. */

@@ -11,7 +11,7 @@ export interface SearchItem {
   readonly onlyFor?: RegExp;
 }
 
-/** Words of a question that say nothing about the job. */
+/** Stop words, which are dropped from a query. */
 const FILLERS: ReadonlySet<string> = new Set('a an the my this to of in from is how do i show'.split(' '));
 
 interface Query {
@@ -40,7 +40,7 @@ function ranking<T extends SearchItem>(
     .toLowerCase()
     .split(/[\s?]+/)
     .filter(Boolean);
-  // The last word may be the beginning of a longer one.
+  // Keep the last word even if it is a stop word, because it may be the beginning of a longer word.
   const terms = words.filter((word, at) => at === words.length - 1 || !FILLERS.has(word));
   const ranked = entries.flatMap((entry, order) => {
     if (entry.onlyFor?.test(query) === false) return [];
@@ -63,7 +63,7 @@ const MIN_SLIP = 4;
 
 /** 1 if a word begins with the term apart from one typing error, else −Infinity. */
 function slipOf({ title, about, alias = '' }: SearchItem, term: string): number {
-  // With a different digit, it would be a different node.
+  // Terms with digits must match exactly, because a different digit names a different node.
   if (term.length < MIN_SLIP || /\d/.test(term)) return Number.NEGATIVE_INFINITY;
   const words = `${title} ${about} ${alias}`.toLowerCase().split(/\s+/);
   const lengths = [term.length - 1, term.length, term.length + 1];

@@ -4,10 +4,10 @@ import { authErrors, type EtcdError } from '../errors.ts';
 import type { AuthChange, AuthContent, StoredPermission, Role, User } from './admin-change.ts';
 import { compareKeys, textRangeEnd } from './key-set.ts';
 
-/** The name of both a user and a role. The role needs no entry. */
+/** The name of both the root user and the root role. The root role works without being created. */
 export const ROOT_NAME = 'root';
 
-/** A node adds a signer at the first login after its start. Tokens of a dropped signer are invalid. */
+/** A node adds a token signer at the first login after each start. When a signer is dropped, its tokens become invalid. */
 const MAX_SIGNERS = 256;
 /** Limited because every log entry that a user writes contains the user's name. */
 const MAX_NAME_BYTES = 1024;

@@ -32,7 +32,7 @@ export class UserRights {
     return this.#coversLease(this.#readable, id);
   }
 
-  /** Whoever renews or revokes a lease decides when its keys are deleted. */
+  /** Requires write access to the lease's keys, because renewing or revoking a lease decides when they are deleted. */
   mayWriteLease(id: bigint): boolean {
     return this.#coversLease(this.#writable, id);
   }

@@ -1,6 +1,6 @@
 /**
- * Writes a bbolt file (formats/bolt-format.ts) as a stream. The first pages name the last ones, so the entries are read
- * twice: once to count the pages, and once to fill them. Only the first key of each leaf stays in memory.
+ * Writes a bbolt file (formats/bolt-format.ts) as a stream. The first pages refer to the last pages, so the entries are
+ * read twice: once to count the pages, and once to fill them. Only the first key of each leaf stays in memory.
  */
 import {
   BOLT_MAGIC,
@@ -21,7 +21,7 @@ const FREE_LIST_PAGE = 2;
 const MAX_CHILDREN = 120;
 /** Pages that are counted or filled in one step. */
 const PAGES_AT_ONCE = 32;
-/** A leaf takes a further page rather than leave more than this share unused. */
+/** A leaf grows by another page if ending it would leave more than this share unused. */
 const MAX_UNUSED = 1 / 8;
 const NOTHING = new Uint8Array(0);
 

@@ -98,11 +98,12 @@ export class GrowthMonitor {
 }
 
 /**
- * The usage as if the backups had always had their present size. Their growth ends with the retention, or when space is
- * short. Both lists have one value per hour, newest first.
+ * The disk usage as if the backups had always had their present size, because backups stop growing at their retention
+ * limit or when space is short. Both lists have one value per hour, newest first.
  */
 function withConstantBackups(usedBytes: readonly (number | null)[], backupBytes: readonly (number | null)[]) {
-  // Earlier releases do not record the backups. With 0 for them, an upgrade would pass for a cleanup, which delays warnings.
+  // Earlier releases do not record the backups' size. Assuming 0 would make an upgrade look like a cleanup, which delays
+  // warnings.
   const oldestKnown = backupBytes.findLast((bytes) => bytes !== null) ?? 0;
   const present = backupBytes.find((bytes) => bytes !== null) ?? 0;
   return usedBytes.map((bytes, ago) => (bytes === null ? null : bytes - (backupBytes[ago] ?? oldestKnown) + present));

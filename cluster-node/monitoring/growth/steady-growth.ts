@@ -1,8 +1,8 @@
 /**
- * Finds growth that will soon reach a limit. Compaction and snapshots make a sawtooth of every size, so only the floor
- * counts: the lowest value in each of six consecutive segments of time. The floor must rise from each segment to the
- * next, which a single import does not do. A tooth that is longer than all six segments passes that test, so the floor
- * must also have risen by much more than it has recently fallen.
+ * Detects growth that will soon reach a limit. Compaction and snapshots make every size a sawtooth, so only the floor
+ * counts: the lowest value in each of six consecutive time segments. The floor must rise from each segment to the next,
+ * which rules out a single import. A sawtooth cycle longer than all six segments passes that test, so the floor must
+ * also have risen by much more than it has recently fallen.
  */
 import { type GrowthForecast, GROWTH_HORIZON_MS } from '../../shared/contract/common/growth.ts';
 
@@ -10,11 +10,11 @@ export const HOUR_MS = 3_600_000;
 const SEGMENTS = 6;
 /** The shortest segment length that shows growth is used, because it has the current rate. */
 const SEGMENT_HOURS = [1, 2, 6, 12, 24, 48, 96, 168];
-/** Covers a weekly compaction. */
+/** How long a drop in size is remembered. This covers a weekly compaction. */
 const FALLS_REMEMBERED_HOURS = 8 * 24;
-/** A warning outlasts a pause in the growth of up to two segments, but not of more than this. */
+/** A warning stays active while growth pauses for up to two segments, but for at most this many hours. */
 const MAX_HELD_HOURS = 24;
-/** An existing warning has a longer horizon, so that it does not come and go with the rate. */
+/** The horizon is multiplied by this while a warning is active, so that the warning does not flap as the rate varies. */
 const WARNED_RATIO = 2;
 export const GROWTH_WINDOW_HOURS = SEGMENTS * Math.max(...SEGMENT_HOURS) + MAX_HELD_HOURS;
 
@@ -47,7 +47,7 @@ function growthIn(hours: readonly (number | null)[], segmentHours: number, limit
   const segmentMs = segmentHours * HOUR_MS;
   const observedMs = SEGMENTS * segmentMs;
   const fullInMs = (Math.max(0, limitBytes - Math.max(...segmentOf(hours, segmentHours, 0))) / step) * segmentMs;
-  // Less than a day may be a working day or a nightly job, which says little about next week.
+  // Growth over a day or less may be just a working day or a nightly job, so it gets a shorter horizon.
   const horizonMs = observedMs <= 24 * HOUR_MS ? 2 * observedMs : GROWTH_HORIZON_MS;
   if (fullInMs > horizonMs * (isWarned ? WARNED_RATIO : 1)) return undefined;
 

@@ -5,7 +5,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** A place where drives may be behind a controller. Each list is tried until nothing answers any more. */
+/** A device that may have drives behind a RAID controller. Each list of smartctl types is tried until drives stop answering. */
 export interface RaidControllerTarget {
   readonly device: string;
   readonly types: readonly (readonly string[])[];

@@ -23,7 +23,7 @@ const knownDriveSchema = z.object({
   isSilent: z.boolean(),
   /** The drive was silent in a reading that reached all drives. Missing in files before 0.4.0. */
   isGone: z.boolean().optional(),
-  /** The drive's array has reported it lost since its last answer, and keeps doing so until it is replaced. */
+  /** The drive's array has reported it as lost since the drive last answered. The array does so until the drive is replaced. */
   isLostByArray: z.boolean().optional(),
 });
 export type KnownDrive = z.infer<typeof knownDriveSchema>;
@@ -41,7 +41,7 @@ export function updateKnownDrives(known: readonly KnownDrive[], reading: DriveRe
     baseline: before.get(driveIdentityOf(drive))?.baseline ?? driveBaselineOf(drive, atUnixMs),
     isSilent: false,
   }));
-  // After a boot, another known drive may have the name of a dead drive.
+  // Whether `now` is the same drive or its replacement. After a reboot, another known drive may have a dead drive's name.
   const succeeds = (now: Drive, then: Drive) =>
     driveIdentityOf(now) === driveIdentityOf(then) ||
     (isAtSamePlace(now, then) && !before.has(driveIdentityOf(now)) && !isDetachable(now));

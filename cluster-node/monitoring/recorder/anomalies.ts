@@ -75,7 +75,8 @@ export class AnomalyDetector {
       now[track] !== this.#before[track] ? 'transition' : now[track] === '' ? 'none' : 'lasting';
     const anomalies: Anomalies = {
       failures: this.#hasEvent ? 'transition' : stateOf('failures'),
-      // The usual latency adapts while commits are slow, so the console must see the whole period.
+      // Every slow sample is a transition: the baseline latency adapts while commits are slow, so the console needs the
+      // whole period.
       slowdowns: this.#hasSlowCommits(sample, atUnixMs) ? 'transition' : stateOf('slowdowns'),
     };
     this.#before = now;
@@ -100,7 +101,7 @@ function failuresIn(sample: Measurement): Sign[] {
     (sample.longestPauseMs ?? 0) >= STALL_MS,
     (sample.longestSyncMs ?? 0) >= STALL_MS,
     (sample.stalledMs ?? 0) >= STALL_MS,
-    // Clients may retry refused puts for days.
+    // Refused puts do not count, because clients may retry them for days.
     Boolean(sample.failedWrites) && !sample.refusesPuts,
     Boolean(sample.writesTimeOutForMs),
     sample.isDiskFull,

@@ -14,7 +14,7 @@ import { describeExitCode } from './last-run.ts';
 /** This many crashes within the window are a crash loop. */
 const REPEATED_CRASHES = 3;
 const WINDOW_MS = 3_600_000;
-/** The loop is over after twice the longest of its last intervals, and no sooner than this. */
+/** A crash loop ends after a crash-free time of twice its longest recent interval, but at least this long. */
 const MIN_QUIET_MS = 300_000;
 
 const crashesSchema = z.array(z.object({ atUnixMs: z.number(), text: z.string() }));

@@ -25,8 +25,8 @@ export function logExit(path: string, { atUnixMs, status }: LoggedExit): void {
 }
 
 /**
- * systemd logs every SIGKILL alike, so the agent announces its own. The agent may be root, so it only creates a new
- * file, which follows no link. A node that serves has none. Never throws.
+ * Marks the next SIGKILL as requested, because systemd logs all SIGKILLs alike. The agent may run as root, so this only
+ * creates a new file and never follows a link. The file does not exist while a node serves. Never throws.
  */
 export function announceKill(path: string): void {
   try {

@@ -8,7 +8,7 @@ import type { FlightRecorder } from './recorder.ts';
 /** Active alarms are recorded again at this interval, so a reader need not search further back. */
 const ALARMS_AGAIN_MS = 60_000;
 const RECHECK_MS = 30_000;
-/** One bad second does not justify scanning every process. */
+/** The shortage must last this many samples, because one bad second does not justify scanning every process. */
 const SHORT_FOR_SAMPLES = 2;
 
 const isShortOf: Readonly<Record<NeighbourProcess['resource'], (measured: Measurement) => boolean>> = {

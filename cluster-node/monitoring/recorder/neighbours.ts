@@ -131,7 +131,8 @@ async function amountsOf(resource: Resource, sources: readonly Source[], host: H
   const beganMs = performance.now();
   const after = await readAll();
   const seconds = (waitedMs + performance.now() - beganMs) / 1000;
-  // A unit counts a write at each layer of devices, and a process inherits the counts of a child that has ended.
+  // Cap each amount at the host's total: a unit counts a write once per device layer, and a process inherits its exited
+  // children's counts.
   const written = (await bytesToDevices(host)) - writtenBefore;
   const hostLimit = resource === 'disk' && written >= 0 ? written : Number.POSITIVE_INFINITY;
   return sources.map((source, at) => {

@@ -39,7 +39,8 @@ export async function readRecording(
     return taken;
   };
   const events = await take(readEvents(files, page), pageLength / 3);
-  // Combined traffic fills its part of the page first. Samples beyond that point would be read in vain.
+  // Combined traffic fills its share of the page first and so ends the page. Read fewer samples, since later ones would be
+  // discarded.
   const samplesLength = request.withTraffic && request.stepMs ? pageLength / 8 : pageLength;
   let samples = request.withoutSamples ? [] : await take(readSamples(files, page), samplesLength);
   const samplesUpTo = page.toUnixMs;

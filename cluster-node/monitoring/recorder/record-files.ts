@@ -85,7 +85,7 @@ export class RecordFiles {
       for (let at = first; at < texts.length; at++) {
         const line = lineIn(track, file, texts[at] ?? '');
         if (line === null) continue;
-        // After a failed write, the recorder writes the same lines again.
+        // Skip duplicates: after a failed write, the recorder writes the same lines again.
         if (line.atUnixMs <= latestUnixMs && (texts.indexOf(line.text) < at || before.includes(line.text))) continue;
         latestUnixMs = Math.max(latestUnixMs, line.atUnixMs);
         yield line;
@@ -108,7 +108,7 @@ export class RecordFiles {
     }
   }
 
-  /** Oldest first, from the last file that begins before `fromUnixMs`. A file is dated by the files after it. */
+  /** Oldest first, from the last file that begins before `fromUnixMs`. A file's times are corrected using the files after it. */
   async #filesFrom(track: RecorderTrack, fromUnixMs: number): Promise<DatedFile[]> {
     const index = this.#indexes.get(track) ?? {
       timeOf: createTimeCorrector(this.#now),
@@ -198,8 +198,8 @@ export function createTimeCorrector(now: RecordTime): (stamp: RecordTime) => num
 }
 
 /**
- * The time of a boot's last line. Its clock was either right, or as wrong as that of the next boot's first line. In no
- * case was it written after the next boot began.
+ * The corrected time of a boot's last line. The clock was then either right, or off by as much as at the next boot's
+ * first line. Either way, the line was written before the next boot began.
  */
 function endOfBoot(last: RecordTime, next: { readonly stamp: RecordTime; readonly atUnixMs: number }): number {
   // A container may report the uptime of its host, which continues across container restarts.

@@ -30,7 +30,7 @@ import { type RecordLine, RecordFiles, parseSampleLine } from './record-files.ts
 import { SampleRollups } from './rollups.ts';
 import { TrackWriter } from './track-writer.ts';
 
-/** Ten samples, with room for ticks that come early. */
+/** Ten one-second samples, minus a margin for ticks that come early. */
 const SYNC_MS = 9500;
 /** Each write costs at least a page on the disk. After a crash, unwritten minutes are rebuilt from `tens`. */
 const MINUTES_PER_WRITE = 15;
@@ -130,7 +130,7 @@ export class FlightRecorder {
   /** Continues the coarse samples of the previous run, and saves the details of its last minutes. */
   async #resume(): Promise<void> {
     const files = new RecordFiles(this.#dataDir, { now: this.#now() });
-    // Earlier releases do not count transitions.
+    // Samples from earlier releases have no count of transitions, so this detector computes it.
     const detector = new AnomalyDetector();
     for (const { tier, line } of await uncombinedSamples(files)) {
       const sample = parseSampleLine(line);

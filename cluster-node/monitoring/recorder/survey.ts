@@ -21,7 +21,7 @@ export async function summarizeFlightRecord(files: RecordFiles, period: Recorded
   for (const { fromUnixMs, toUnixMs } of found.recorded) found.transitions.push(time(fromUnixMs), time(toUnixMs));
   await surveyEvents(files, { ...period, toUnixMs: found.nextUnixMs ?? period.toUnixMs }, found);
   return {
-    // Joining these across gaps would claim more than the record holds, so the oldest are left out instead.
+    // If there are too many periods, drop the oldest. Joining them across gaps would claim time that was not recorded.
     recorded: joined(found.recorded, GAP_MS).slice(-MAX_SURVEY_PERIODS),
     transitions: limited(found.transitions),
     summarized: limited(found.summarized),
@@ -30,7 +30,7 @@ export async function summarizeFlightRecord(files: RecordFiles, period: Recorded
 }
 
 async function surveySamples(files: RecordFiles, period: RecordedPeriod, found: FlightRecordSummary): Promise<void> {
-  // Earlier releases do not count transitions.
+  // Samples from earlier releases have no count of transitions, so this detector computes it.
   const detector = new AnomalyDetector();
   let samplesRead = 0;
   for await (const { line, source, beganUnixMs } of sampleLines(
@@ -83,7 +83,7 @@ async function surveyEvents(files: RecordFiles, period: RecordedPeriod, found: F
 
 const time = (atUnixMs: number) => ({ fromUnixMs: atUnixMs, toUnixMs: atUnixMs });
 
-/** The sample of a frozen process may span days, in which nothing changed. */
+/** Appends only the period's two ends, because a frozen process's sample may span days in which nothing changed. */
 function appendEnds(sorted: RecordedPeriod[], { fromUnixMs, toUnixMs }: RecordedPeriod): void {
   append(sorted, time(fromUnixMs));
   append(sorted, time(toUnixMs));

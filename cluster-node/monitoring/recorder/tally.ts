@@ -10,7 +10,10 @@ import type { CoreStatus } from '../../paxos/interface.ts';
 /** Timers are this late on an idle machine. */
 const PUNCTUAL_MS = 2;
 
-/** After a stall of at least this length, a node notices within the same time that it no longer leads. */
+/**
+ * The shortest stall that counts as a standstill. Within the same time after resuming, a node notices that it no longer
+ * leads.
+ */
 const STANDSTILL_MS = 1000;
 
 const noCounts = () => ({ reads: 0, failedWrites: 0, requestBytes: 0, longestSyncMs: 0, lateMs: 0, longestPauseMs: 0 });

@@ -120,7 +120,7 @@ async function leastValuableFirst(paths: readonly string[]): Promise<string[]> {
   const nowUnixMs = files.at(-1)?.toUnixMs ?? files.at(-1)?.fromUnixMs ?? 0;
   const older = files.slice(0, -1).map(({ path, fromUnixMs, toUnixMs }, at) => {
     const endUnixMs = toUnixMs ?? files[at + 1]?.fromUnixMs ?? fromUnixMs;
-    // The quiet time before a file counts, because such a file holds the beginning of a problem.
+    // Include the quiet time before a file, because a file that follows a quiet time holds the beginning of a problem.
     const coveredMs = endUnixMs - (at === 0 ? 0 : (files[at - 1]?.toUnixMs ?? fromUnixMs));
     return { path, value: nowUnixMs - endUnixMs > DETAIL_KEPT_MS ? 0 : Math.abs(coveredMs) };
   });

@@ -1,4 +1,4 @@
-/** Checks whether a node answers on its admin socket, whether a supervisor or systemd runs it. */
+/** Checks whether a node answers on its admin socket. The check is the same under a supervisor and under systemd. */
 import { adminCalls } from '../../shared/contract/calls/admin.ts';
 import type { ServiceState } from '../../shared/contract/calls/sample.ts';
 import { CallFailedError, callSocket } from '../supervisor/socket-call.ts';

@@ -101,7 +101,7 @@ function agentActions(place: HostPaths): Actions {
     stop: ({ nodeId }) => change(nodeId, (service) => service.stop()),
     restart: ({ nodeId }) =>
       change(nodeId, async (service, folder) => {
-        // A fault that could not be ended stays listed.
+        // Restart even if a packet fault cannot be ended; that fault stays listed.
         await endPacketFaults(folder).catch(() => false);
         return service.restart();
       }),
@@ -158,7 +158,7 @@ function openFolder(place: HostPaths, nodeId: string): Promise<NodeFolder> {
   return onDisk(openNodeFolder(place, nodeId), `reading the directory of ${nodeId}`);
 }
 
-/** A read of the journal has its own timeout. */
+/** Adds the disk timeout to a read of a log file. A read of systemd's journal already has a timeout. */
 function fromLog<T>({ keeper, nodeId }: NodeFolder, work: Promise<T>): Promise<T> {
   return keeper === 'systemd' ? work : onDisk(work, `reading the log of ${nodeId}`);
 }

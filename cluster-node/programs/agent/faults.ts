@@ -75,7 +75,7 @@ export async function downtimeFaultsOf(folder: NodeFolder): Promise<ActiveFault[
 export async function endDowntime({ downtimePath }: NodeFolder, faultId?: string): Promise<boolean> {
   const note = await readDowntime(downtimePath);
   if (note === null || (faultId !== undefined && note.faultId !== faultId)) return false;
-  // Unlike `rm`, this is one system call, whatever the node's user puts in the file's place.
+  // Use `unlink`, not `rm`: it stays a single system call, even if the node's user replaces the file with something else.
   await unlink(downtimePath).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error;
   });

@@ -1,4 +1,4 @@
-/** Finds what would end a node and leave it down: the end of its login's sessions, or a reboot. */
+/** Checks whether a logout or a reboot would stop a node and leave it down. */
 import { execFile } from 'node:child_process';
 import { access, readFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
@@ -9,7 +9,7 @@ import { withTimeout } from '../../server/process/bounded.ts';
 import { agentTimeoutsMs } from './limits.ts';
 
 const ASK_AGAIN_AFTER_MS = 60_000;
-/** A sample waits this long for logind. A later sample has the answer. */
+/** The longest time that a sample waits for logind. A slower answer appears in a later sample. */
 const SAMPLE_WAITS_MS = 200;
 
 export class LogoutSurvivalCheck {
@@ -29,7 +29,7 @@ export class LogoutSurvivalCheck {
     const lingers = await exists(lingerFileOf(this.#user));
     const cgroups = await cgroupsOf(pid ?? 'self');
     const isInUnit = pid === null ? await exists(unit.path) : cgroups.includes(`/${unit.name}`);
-    // Without lingering, the login's systemd ends with its last session.
+    // Without lingering, the user's systemd instance stops when the user's last session ends.
     if (isInUnit ? !lingers : isInSession(cgroups) && (await this.#kills())) return 'logout';
     return lingers && isEnabled ? undefined : 'reboot';
   }

@@ -1,6 +1,6 @@
 /**
- * A node cannot record its exit on a disk that takes no writes, nor a start that fails before the recorder runs. Its
- * log and its service manager know of both.
+ * Finds exit reasons in a node's log and at its service manager. The flight record lacks them if the disk accepted no
+ * writes, or if a start failed before the recorder ran.
  */
 import { type ExitReason, exitReasonOf } from '../../shared/contract/common/exit-codes.ts';
 import type { LogEntry } from '../../shared/contract/calls/log-page.ts';

@@ -51,7 +51,7 @@ export async function listNodeFolders(place: HostPaths): Promise<FoundNodeFolder
     throw error;
   });
   const found: FoundNodeFolder[] = [];
-  // One after another: on a disk that hangs this takes one thread of the pool, not all.
+  // Open the folders one at a time, so that a hung disk blocks only one thread of the pool.
   for (const nodeId of names.filter((name) => nodeIdPattern.test(name)).sort()) {
     try {
       found.push({ nodeId, folder: await openNodeFolder(place, nodeId) });

@@ -4,8 +4,8 @@ import type { ServiceState } from '../../shared/contract/calls/sample.ts';
 
 export interface NodeService {
   /**
-   * Never throws: a state that cannot be determined is `unknown`, with the reason. Only a sample, which must be on
-   * time, gives a timeout. Whoever acts on the state waits as long as for any other request.
+   * Never throws: a state that cannot be determined is `unknown`, with the reason. Only the sampler passes `timeoutMs`,
+   * because samples must be on time. Callers that act on the state use the normal request timeout.
    */
   state(timeoutMs?: number): Promise<ServiceState>;
   /**

@@ -24,12 +24,12 @@ import { nodeServiceOf } from './service.ts';
 
 /** A character of a sample takes one byte, and any other character at most three. */
 const PAGE_LENGTH = MAX_AGENT_LINE_BYTES / 4;
-/** The node's logs are searched for the reasons of at most this many process exits per page, the newest exits. */
+/** Maximum number of process exits per page, newest first, whose reasons are looked up in the node's logs. */
 const SEARCHED_ENDS = 4;
 const SEARCHED_LINES = 300;
 /** The flight record matters more than the logs, which may be on a hanging disk. */
 const SEARCH_MS = 2000;
-/** A node that was back this soon after a stop had no start that failed. */
+/** If a node ran again this soon after a stop, no start failed in between, so its logs need not be searched. */
 const PLAIN_RESTART_MS = 2000;
 
 const RECENT_MS = 3_600_000;
@@ -41,7 +41,7 @@ const reads = new KeyedQueue();
 const CACHE_MS = 30_000;
 const caches = new Map<string, { readonly cache: FileCache; readonly expiry: NodeJS.Timeout }>();
 
-/** Without these flags, V8 holds much of the host's memory for garbage from reading, and for its optimizer. */
+/** V8 flags that keep the agent small. Without them, garbage from reads and the optimizer use much of the host's memory. */
 const SMALL_HEAP = ['--semi-space-growth-factor=1', '--heap-growing-percent=30', '--optimize-for-size', '--no-opt'];
 
 function cacheOf({ dataDir }: NodeFolder): FileCache {
@@ -84,7 +84,7 @@ async function readPage(folder: NodeFolder, request: RecordingRequest): Promise<
           : event,
       ),
     ),
-    // The end of the newest run says nothing about an old period that is followed by further samples.
+    // Omit how the newest run ended if the requested period is old and later samples follow it.
     page.samples.some(([atUnixMs]) => atUnixMs > request.toUnixMs) && Date.now() - request.toUnixMs > RECENT_MS
       ? null
       : endOfNewestRun(folder),

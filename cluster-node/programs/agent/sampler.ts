@@ -65,7 +65,7 @@ export class AgentSampler {
     this.#host = new HostSampler(options.log);
     this.#lifetimes = new LogoutSurvivalCheck(options.place);
     this.#listFolders = singleFlight(() => listNodeFolders(options.place));
-    // A console reads the records itself while they are unknown, and reports the error.
+    // On an error, report the records as unknown. The console then reads them itself, and reports the error.
     this.#listRecords = singleFlight(() => listClusterRecords(options.place).catch(() => undefined));
   }
 

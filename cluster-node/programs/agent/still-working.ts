@@ -23,7 +23,7 @@ interface Working {
 
 let hasStretched = false;
 
-/** A wait that is stretched while one of these processes runs or waits for a CPU. */
+/** Returns a timeout that is extended while one of these processes is running or waiting for a CPU. */
 export function timeoutWhileBusy({ pids, orDisk }: Working, limitMs: number, onEnd: () => void): ProgressTimeout {
   const states = orDisk ? ['R', 'D'] : ['R'];
   const isSlow = () => {
@@ -57,7 +57,7 @@ export async function pollUntil(
   }
 }
 
-/** Rounded down to a tenth, so that timers alone rarely change it. null: unknown. */
+/** Rounded down to 0.1 s, so that a process that only runs timers rarely changes the value. null: unknown. */
 export function cpuSecondsOf(pid: number): number | null {
   const seconds = Math.floor(cpuTicksOf(pid) / 10) / 10;
   return Number.isNaN(seconds) ? null : seconds;

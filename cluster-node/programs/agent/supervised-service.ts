@@ -133,8 +133,8 @@ async function restartNode(folder: SupervisedFolder): Promise<ServiceState> {
 }
 
 /**
- * Ends a supervisor that runs another release or runtime than the node is about to. SIGKILL leaves the node running, so
- * the node stays up if this agent loses its session before the next supervisor has taken over.
+ * Kills a supervisor whose release or runtime differs from the one that the node will use next. SIGKILL leaves the node
+ * running, so the node stays up if this agent loses its session before the next supervisor has taken over.
  */
 async function endOutdatedSupervisor(folder: SupervisedFolder): Promise<void> {
   const status = await askIfThere(folder, 'status', agentTimeoutsMs.answer);
@@ -228,7 +228,7 @@ function spawnSupervisor(folder: SupervisedFolder): () => string | null {
   return () => why;
 }
 
-/** A supervisor on a busy host listens before it can answer, so a timeout while waiting for it means "unknown". */
+/** Treats a timeout as an unknown status, because a supervisor on a busy host listens before it can answer. */
 function lateAsUnknown(error: unknown): undefined {
   if (error instanceof CallFailedError && error.callError.kind === 'timeout') return undefined;
   throw error;

@@ -128,7 +128,7 @@ async function whyDown(folder: UnitFolder, status: UnitStatus): Promise<Partial<
   };
 }
 
-/** systemd recognizes an out-of-memory kill only with cgroup v2, which RHEL 8 does not use. */
+/** Checks the flight record for an out-of-memory kill. systemd detects those only with cgroup v2, which RHEL 8 does not use. */
 async function endForMemory({ dataDir }: UnitFolder): Promise<Pick<ServiceState, 'reason' | 'exitReason'> | null> {
   const end = await withTimeout(lastRunIn(dataDir), agentTimeoutsMs.diskInSample, null);
   return end?.dataDir === dataDir && end.way === 'outOfMemory'
@@ -141,7 +141,7 @@ const lastRunIn = singleFlight(async (dataDir: string) => ({
   ...(await readLastRun(dataDir).catch(() => null)),
 }));
 
-/** Why the unit was restarted, if the agent did not see it between two attempts. Empty: no run has just failed. */
+/** Reads from the journal why the unit restarted, if the agent missed the gap between two attempts. Empty: no recent failure. */
 async function whyTriedAgain(folder: UnitFolder, status: UnitStatus): Promise<Partial<ServiceState>> {
   const exit = lastExitIn(await tailOf(folder, status));
   if (exit === undefined || exit.exitReason === 'stopped' || Date.now() - exit.atUnixMs > RESTART_ATTEMPT_MS) return {};

@@ -137,7 +137,7 @@ function judge(log: RecoveredLog): Judgement {
   const { damages, faulty, amnesia, promised, decidedUpTo, accepted, baseSlot, index } = log;
   const state = { promised, decidedUpTo, undecided: accepted.length, baseSlot, firstSlot: index.firstSlot };
   if (amnesia !== null) return { state: null, damages, faulty: [], verdict: 'refuses', reason: amnesia };
-  // Decided but lost slots: recovery has lowered the decided slot below them, and peers repair all of them.
+  // This includes lost slots that were decided: recovery has moved the decided slot below them, and peers repair them too.
   const count = faulty.length;
   if (count > 0)
     return {

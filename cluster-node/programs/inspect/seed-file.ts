@@ -13,7 +13,7 @@ export async function writeSeedFile(
   path: string,
 ): Promise<Omit<SalvagedSnapshot, 'revision' | 'keys'>> {
   const { slot } = view;
-  // A cluster that starts from this file has another identity and other members.
+  // Leave the cluster ID and the configuration empty: a cluster that starts from this file has its own.
   const encoder = new SnapshotEncoder({ clusterId: '', slot, configuration: new Uint8Array(0) });
   const hash = createHash('sha256');
   const file = await open(path, 'w', 0o600);

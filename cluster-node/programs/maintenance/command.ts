@@ -72,7 +72,7 @@ export async function runMaintenance(argv: readonly string[]): Promise<number> {
   const isOfSystem = hostPaths('system').roots.some((root) => process.argv[1]?.startsWith(`${root}/`));
   const place = hostPaths(order.place ?? (isOfSystem ? 'system' : 'home'), homedir());
   const found = await listNodeFolders(place).catch(() => []);
-  // Success would let the wrong user reboot a host that has nodes.
+  // Fail if no node is found. Otherwise a user who cannot see this host's nodes would be allowed to reboot it.
   if (found.length === 0)
     return end(
       'noAnswer',

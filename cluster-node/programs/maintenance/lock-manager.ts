@@ -39,7 +39,7 @@ export interface MaintenanceLockManagerParts {
 
 export const LOCK_REPLY_TIMEOUT_MS = 3000;
 const TELL_MS = 1000;
-/** A lock that is about to expire is not passed on, or the nodes would keep it alive between them. */
+/** A lock with less time left is not reported to peers. Otherwise nodes would keep it alive by reporting it to each other. */
 const MIN_REPORTED_MS = 5000;
 /** Each hand-over delays writes, even if it fails. */
 const STEP_DOWN_AGAIN_MS = 10_000;
@@ -77,7 +77,7 @@ export class MaintenanceLockManager {
           { cluster, configuration: configuration(), member, allowsDegraded, isStop },
           this.#current(answers),
         );
-      // A frozen member must not delay each stop of the others.
+      // For a stop, wait only until enough members have replied, so that a frozen member does not delay every stop.
       const isEnough = isStop ? (answers: LockReplies) => judge(answers) === null : undefined;
       // Query before requesting grants, so that a host that must wait causes no disk writes and silences no alerts.
       const before = await this.#ask({ isStop }, isEnough);
@@ -86,7 +86,8 @@ export class MaintenanceLockManager {
       const held = heldLocksIn(this.#current(before)).filter((lock) => !lock.isStop);
       const replaces = heldLocksIn(before).map(({ turnId }) => turnId);
       const remainingMs = Math.max(forMs, ...held.map((lock) => lock.remainingMs));
-      // An extension gets a new id: the call that began the lock may still fail on another node, and then ends its id.
+      // An extension gets a new ID, because the call that first took the lock may still fail on another node and end the
+      // old ID.
       const grant = { turnId: newId(), nodeId, remainingMs, ...(isStop && held.length === 0 && { isStop }) };
       const led = leader() === member.memberSlot;
       let refusal = judge(await this.#ask({ grant, replaces, isStop }, isEnough));
@@ -105,7 +106,7 @@ export class MaintenanceLockManager {
   }
 
   async release(nodeId: string, isForced: boolean, onlyLockId?: string): Promise<LockResult> {
-    // This splits no grants, and must not fail because another call is waiting for this very lock.
+    // Bypass `#alone`: this release requests no grants, and must not fail because another call is waiting for this lock.
     if (isForced && onlyLockId !== undefined) {
       await this.#end([onlyLockId], this.#isMajority);
       return { kind: 'done', isChanged: true };
@@ -159,7 +160,7 @@ export class MaintenanceLockManager {
     for (const member of this.#reached()) this.#send(member, { kind: 'holds', turn });
   }
 
-  /** One call at a time, so that calls do not split the grants between them. */
+  /** Allows one call at a time, so that concurrent calls do not each win only part of the grants. */
   async #alone(nodeId: string, work: (member: Member) => Promise<LockResult>): Promise<LockResult> {
     const member = this.#member(nodeId);
     if (member === undefined)

@@ -32,7 +32,7 @@ export function lockRefusalOf(
 
   const rival = heldLocksIn(answers).find(({ nodeId }) => nodeId !== member.nodeId);
   const held = rival && heldBy(rival, { cluster, configuration });
-  // A stop may be allowed during maintenance, so its caller must first learn whether a quorum remains.
+  // A stop may be allowed during another node's maintenance, so in that case check the quorum before reporting the lock.
   if (held && (!isStop || rival.isStop)) return held;
 
   const missing = others.filter(({ memberSlot }) => !answers.get(memberSlot)?.works);
@@ -61,7 +61,7 @@ export function heldLocksIn(answers: LockReplies): MaintenanceLock[] {
   return [...answers.values()].flatMap(({ turn }) => turn ?? []);
 }
 
-/** Without a quorum, even a sound node cannot show that it has caught up. */
+/** Explains why a member is not in sync. A missing quorum comes first: without it, even a healthy node cannot catch up. */
 export function describeNotInSync(member: Member, { members }: Configuration, answers: LockReplies): string {
   const voters = members.filter(({ role }) => role === 'voter');
   const silent = voters.filter(({ memberSlot }) => !answers.has(memberSlot));

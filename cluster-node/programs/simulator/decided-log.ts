@@ -1,6 +1,6 @@
 /**
- * What the simulated nodes have decided, and the state after each slot. They share it, so a node's machine is only its
- * applied slot, and a node that decides another value in a slot is caught at once.
+ * The values that the simulated nodes have decided, and the state after each slot. All nodes share this log, so a
+ * node's state machine is just its applied slot, and a conflicting decision is caught at once.
  */
 import type { Slot } from '../../shared/contract/cluster/ballot.ts';
 import { type Barrier, decodeBarrier, isBarrier } from '../../shared/contract/cluster/barrier.ts';

@@ -70,7 +70,7 @@ export class SimulatedNode extends SimulatedRuntime {
     return this.#disk.sync(count).at(-1)?.sequence ?? 0;
   }
 
-  /** No log is trimmed, so the effects about snapshots never come. */
+  /** Simulated logs are never trimmed, so the core emits no snapshot effects. */
   protected carryOut(effect: CoreEffect): void {
     const waiting = 'request' in effect ? this.#waiting.get(effect.request.sequence) : undefined;
     switch (effect.kind) {

@@ -29,7 +29,7 @@ export const supervisorStatusSchema = z.object({
   reason: z.string().nullable(),
   exitReason: exitReasonSchema.optional(),
   systemError: systemErrorSchema,
-  /** The previous exit, if the process has just started and its predecessors exited immediately. */
+  /** The previous exit. Set only if the process has just started and earlier processes exited right after starting. */
   triedAfter: z.object({ exitReason: exitReasonSchema, systemError: systemErrorSchema }).optional(),
 });
 export type SupervisorStatus = z.infer<typeof supervisorStatusSchema>;

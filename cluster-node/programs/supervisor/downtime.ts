@@ -16,7 +16,7 @@ import { replaceJson } from './run-records.ts';
 
 const POLL_INTERVAL_MS = 50;
 const SUPERVISOR_TIMEOUT_MS = 15_000;
-/** A crash loop spares the node for this long before its deadline, because systemd takes a second to start it again. */
+/** A crash loop stops crashing the node this long before its deadline, because systemd takes a second to restart the node. */
 const LAST_CRASH_MS = 1000;
 
 interface DowntimeFaultOptions {
@@ -56,7 +56,7 @@ export class DowntimeFault implements DowntimePort {
     // Send the answer to the injection first.
     setImmediate(() => {
       if (supervisorSocket === null) return void process.kill(process.pid, signal);
-      // A supervisor does not back off after its own signal. If it is gone, the node lives on.
+      // Let the supervisor send the signal, so that it restarts without back-off. If the supervisor is gone, keep running.
       callSupervisor(supervisorSocket, signal === 'SIGKILL' ? 'kill' : 'restart', SUPERVISOR_TIMEOUT_MS).catch(
         (err: unknown) => {
           logger.warn({ err }, 'abandoning the fault: the supervisor did not terminate this process');

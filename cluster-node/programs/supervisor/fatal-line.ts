@@ -1,4 +1,4 @@
-/** The line that a node logs when it ends with an error. Its exit code has no room for the system's error. */
+/** The line that a node logs when it exits with an error. It carries the system error, which the exit code cannot. */
 import * as z from 'zod';
 import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
 import { systemErrorSchema } from '../../shared/contract/common/system-error.ts';

@@ -29,7 +29,7 @@ export function programId({ runtime, release }: LaunchConfig): string | undefine
   }
 }
 
-/** What follows the runtime and the release on the command line of the node of this folder. */
+/** The node's command-line arguments, which follow the paths of the runtime and the release. */
 export function nodeArguments(nodeDir: string): string[] {
   return ['run', '--config', join(nodeDir, nodeLayout.config)];
 }

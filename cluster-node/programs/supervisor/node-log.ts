@@ -102,7 +102,7 @@ export async function rotateLog(path: string, bounds: LogBounds): Promise<boolea
     }
     if (newestCopy !== undefined) await copyFile(path, newestCopy);
   } catch {
-    // No room for a copy: the bound matters more than the old lines.
+    // There is no room for a copy. Truncate anyway: the size limit matters more than the old lines.
     if (newestCopy !== undefined) await rm(newestCopy, { force: true });
   }
   await truncate(path, 0);

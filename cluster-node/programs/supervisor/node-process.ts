@@ -166,7 +166,8 @@ export class NodeProcessManager {
       if (child.pid === undefined) this.#failToStart(error);
     });
     if (child.pid === undefined) return;
-    // A child stays in the process table until this process has seen its end, so it is always found here, if only as a zombie.
+    // A child stays in the process table, at least as a zombie, until this process reaps it, so its pid cannot have been
+    // reused.
     const identity = identifyProcess(child.pid) ?? { pid: child.pid, startTime: 'ended at once', bootId: '' };
     this.#begin(identity, ended, () => exit);
   }
@@ -193,7 +194,7 @@ export class NodeProcessManager {
     try {
       writePidFile(this.#options.nodeDir, 'node', identity);
     } catch (error) {
-      // On a full disk the node is found by its command line instead.
+      // The disk may be full. Without a pid file, the node is found by its command line.
       this.#say('warn', `the node's pid could not be recorded: ${(error as Error).message}`);
     }
   }

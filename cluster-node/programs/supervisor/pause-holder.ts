@@ -107,7 +107,10 @@ function pauseOfCommandLine(pid: string): PauseRequest | null {
   }
 }
 
-/** Anybody can start a process with a holder's arguments. This reads the real user, which a setuid program inherits. */
+/**
+ * Checks the process's owner, because any user can start a process with a holder's arguments. Uses the real UID, which
+ * a setuid program inherits from its caller.
+ */
 function isOfThisUser(pid: string): boolean {
   const realUid = /^Uid:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
   return Number(realUid) === process.getuid?.();

@@ -59,7 +59,7 @@ function recordSelf(nodeDir: string): void {
   try {
     if (self) writePidFile(nodeDir, 'supervisor', self);
   } catch (error) {
-    // Keep running: on a full disk the node's own error is more useful than this one, and it is reported on the socket.
+    // Keep running: on a full disk the node's own error is more useful, and the supervisor reports it on its socket.
     appendSupervisorLine(
       join(nodeDir, nodeLayout.logFile),
       'warn',

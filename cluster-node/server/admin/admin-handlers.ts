@@ -89,7 +89,7 @@ export function adminHandlers(parts: AdminParts): AdminHandlers {
     healFault: ({ faultId }) => ({ healed: faults.heal(faultId) }),
     listFaults: () => ({ faults: faults.list() }),
     heldSlots: async ({ fromSlot, count }) => {
-      // Read before the slots, so that every slot called decided is among them, unless this disk lags behind.
+      // Read the frontiers first, so that the slots include all that they report as decided, unless this disk lags behind.
       const frontiers = frontiersOf(parts);
       const first = fromSlot ?? Math.max(1, frontiers.acceptedUpTo - count + 1);
       const slots = await parts.storage.held.window({ fromSlot: first, upToSlot: first + count - 1 });

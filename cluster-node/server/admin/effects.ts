@@ -76,7 +76,7 @@ function drawDelay({ delayMs, jitterMs }: FaultOf<'slowLinks' | 'slowClients'>, 
   return bites() ? Math.max(0, delayMs + (2 * random() - 1) * jitterMs) : 0;
 }
 
-/** The end of the lease releases a write that waits. */
+/** Delays each write. A waiting write continues early if the fault's lease ends. */
 function delayWrites({ gate, bites, ended }: Grip, delayMs: number): () => void {
   return gate.add(async () => {
     if (bites()) await sleep(delayMs, undefined, { signal: ended }).catch(() => undefined);
@@ -89,7 +89,7 @@ function failWrites(fault: NodeFault, { gate, bites, downtime, faultId, remainin
     try {
       downtime.arm({ faultId, fault, ttlMs: remainingMs() });
     } catch {
-      // The write fails all the same, and the fault ends early with this process.
+      // The lease could not be saved. The write still fails, but the fault ends early, when this process exits.
     }
     throw new InjectedDiskError('EIO', faultId);
   });
@@ -113,7 +113,7 @@ function starveCpu(cpuRatio: number, bites: () => boolean): () => void {
   const timer = setTimeout(() => {
     if (!bites()) return;
     Atomics.wait(neverNotified, 0, 0, PERIOD_MS * (1 - cpuRatio));
-    // Sockets are served first, even if other timers use up the share.
+    // Re-arm the timer only after I/O, so that sockets are served even if other timers use up the CPU share.
     setImmediate(() => timer.refresh());
   }, PERIOD_MS * cpuRatio);
   return () => clearTimeout(timer);

@@ -1,4 +1,4 @@
-/** Proposes an administrative change. The first change waits for an upgrade to end: old nodes cannot execute it. */
+/** Proposes an administrative change. A cluster's first change is refused during an upgrade: old nodes cannot execute it. */
 import { DEFAULT_REQUEST_BYTES } from '../../shared/contract/cluster/cluster-settings.ts';
 import { type AdminChange, adminChangeSchema } from '../../kv/admin/admin-change.ts';
 import { AdminState } from '../../kv/admin/admin-state.ts';

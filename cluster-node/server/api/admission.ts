@@ -1,4 +1,4 @@
-/** Checks the certificates that TLS has verified at the client port, and again whenever the node's trust changes. */
+/** Checks the client certificates that TLS has verified, and checks them again whenever the node's trust settings change. */
 import type { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { CONSOLE_USER } from '../../shared/contract/clients/console-user.ts';
@@ -40,7 +40,7 @@ function refusalOf(socket: TLSSocket, trust: ReturnType<typeof parsedTrust>): 'r
   const [shown, ...sent] = presentedChainOf(socket);
   if (shown === undefined) return 'untrusted';
   if (isRevoked(revoked, shown)) return 'revoked';
-  // The cluster's own authority is replaced, never revoked.
+  // Skip the chain check for the cluster's own CA, which is replaced but never revoked.
   if (isSignedByAny(shown, own)) return null;
   if (chainOf(shown, [...sent, ...clientCas]).some((one) => isRevoked(revoked, one))) return 'revoked';
   // The console's name gives root's rights, so only the cluster's own authority may grant it.

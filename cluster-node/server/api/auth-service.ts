@@ -45,7 +45,7 @@ function login(port: NodePort, tokens: AuthTokens): UnaryMethod {
 
 function changes(port: NodePort): Record<string, UnaryMethod> {
   const headers = new ResponseHeaders(port);
-  // The answers to all changes are the same message under different names: a header.
+  // Every change's response contains only a header, so one codec serves them all.
   const change = <Request>(
     request: Decoder<Request>,
     changeOf: (request: Request, call: GrpcCall) => AuthChange | Promise<AuthChange>,

@@ -6,7 +6,7 @@ import type { FairSharing } from './fair-sharing.ts';
 import { type BidiHandler, type BidiMethod, budgetExhaustedError, type BidiStream } from './grpc-bidi.ts';
 import { MalformedRequestError } from './grpc-frame.ts';
 
-/** A waiting call keeps its request, and the keys and ranges that are made from it. */
+/** A call is charged this many times its request's size: it keeps the request, and the keys and ranges built from it. */
 const COPIES = 4;
 
 interface PatientCall extends Pick<BidiStream, 'counted'> {
@@ -66,7 +66,7 @@ export function singleRequestHandler(
       if (hasRequest) throw new MalformedRequestError('this call carries one message');
       hasRequest = true;
       if (!speaker.room.take(COPIES * bytes.length)) throw budgetExhaustedError();
-      // The bytes may be part of a larger block.
+      // Copy the bytes, because they may be a slice of a larger buffer.
       hear(new Uint8Array(bytes));
     },
     onEnd: () => {

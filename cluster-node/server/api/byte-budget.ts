@@ -17,7 +17,7 @@ export class ByteBudget implements BudgetAccount {
   #left: number;
 
   constructor(bytes: number, ...wholes: readonly BudgetAccount[]) {
-    // A capacity that was computed as a fraction would make V8 use floating-point arithmetic for all budgets.
+    // Round down, because one fractional capacity would make V8 use floating-point arithmetic for all budgets.
     this.#bytes = Math.floor(bytes);
     this.#left = this.#bytes;
     this.#wholes = wholes;

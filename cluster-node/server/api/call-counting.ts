@@ -17,7 +17,7 @@ export const isEssentialMethod = ({ name }: MethodMeter) => name === RENEWAL_MET
 export const HEALTH_WATCH_PATH = '/grpc.health.v1.Health/Watch';
 /** The only method that the probe header can exclude from the counts. */
 const PROBED_METHOD = 'Cluster/MemberList';
-/** The other streaming calls have one request and one answer, which may take long. */
+/** The streaming calls with many messages. All other streaming calls have one request and one, possibly slow, response. */
 const conversationTypes: Readonly<Record<string, MethodType>> = {
   '/etcdserverpb.Watch/Watch': 'bidi_stream',
   '/etcdserverpb.Lease/LeaseKeepAlive': 'bidi_stream',

@@ -87,7 +87,7 @@ export class ApiCaller {
   readonly isPatient: boolean;
   readonly #connection: Connection;
   readonly #token: string | null;
-  /** Kept, so that the token of an open stream does not expire. */
+  /** The verified token's claims. They are cached so that the token does not expire while a stream is open. */
   #login: TokenClaims | null = null;
 
   constructor(connection: Connection, token: string | null, isPatient: boolean) {
@@ -102,8 +102,8 @@ export class ApiCaller {
   }
 
   /**
-   * The user in whose name changes are proposed; empty: nobody. Authentication may be enabled before a change is decided, so the name is
-   * left out only in a cluster that has never had users. Throws GrpcError for an invalid token.
+   * The user in whose name changes are proposed; empty: nobody. Undefined only in a cluster that has never had users,
+   * because authentication may be enabled before a change is decided. Throws GrpcError for an invalid token.
    */
   user(): string | undefined {
     if (!this.#connection.port.machine.admin.isUsed) return undefined;
@@ -142,8 +142,8 @@ export class ApiCaller {
       this.#login ??= tokens.read(this.#token);
       return this.#login !== null && tokens.holds(this.#login) ? this.#login.user : null;
     }
-    // Every client has a certificate. If it names no user, the answer is "user name is empty", which makes libraries
-    // log in.
+    // Every client has a certificate. If it names no known user, return an empty name: the resulting error, "user name is
+    // empty", makes client libraries log in.
     const name = commonName();
     return name === CONSOLE_USER || auth.users.get(name) !== undefined ? name : '';
   }

@@ -29,7 +29,7 @@ export function unaryMethod<Request, Response>(
   };
 }
 
-/** Names the fields, because V8 adds a field to a spread object on a slow path. */
+/** Lists the fields instead of spreading them, because V8 is slow to add a field to a spread object. */
 export function withRequestBytes({ timeoutMs, keepAnswer, caller, counted }: GrpcCall, requestBytes: number) {
   return { timeoutMs, keepAnswer, caller, counted, requestBytes };
 }
@@ -62,8 +62,8 @@ export function failAfterWrite(error: unknown): never {
 }
 
 /**
- * etcd's Go client retries a read at its next endpoint after any `Unavailable` error, but a write only if it recognizes
- * the message, as it does this one. So this must never be the response to a write that may have been proposed.
+ * etcd's Go client retries a read at its next endpoint after any `Unavailable` error. It retries a write only after
+ * certain messages, including this one. So never send this error for a write that may have been proposed.
  */
 const TRY_ANOTHER_NODE: EtcdError = { code: grpcCode.unavailable, message: 'there is no connection available' };
 

@@ -53,7 +53,7 @@ function validityOf(leaf: X509Certificate, sent: readonly X509Certificate[], tru
   if (chain === null || chain.some((one) => isRevoked(trust.revoked, one))) return null;
   const all = chain.map((one): CertificateValidity => {
     const expiresAtUnixMs = one.validToDate.getTime();
-    // Only an operator can replace a client CA, so it always gets the full notice.
+    // Only an operator can replace a client CA, so its expiry always gets the full warning period, whatever its lifetime.
     const lifetimeMs = trust.clientCas.includes(one) ? Infinity : expiresAtUnixMs - one.validFromDate.getTime();
     return {
       expiresAtUnixMs,

@@ -22,7 +22,7 @@ export interface ResponseSink {
 export class ChunkedResponse {
   readonly #content: ResponseContent;
   #sending: { readonly chunks: Iterator<Buffer, void>; readonly sink: ResponseSink } | null = null;
-  /** Chunks share one buffer, so a second step would overwrite the chunk of the first step. */
+  /** Prevents scheduling a second step, which would overwrite the first step's chunk: all chunks share one buffer. */
   #isStepDue = false;
 
   constructor(content: ResponseContent) {

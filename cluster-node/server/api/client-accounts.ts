@@ -8,7 +8,7 @@ import { TaskThrottle, TimeSliceQueue } from './time-slices.ts';
 
 /** An application that holds this share of a capacity is reported. One connection can hold half of the memory. */
 const EXCESSIVE_RATIO = 0.4;
-/** Fewer connections are normal, however low the limit is. */
+/** Fewer connections than this are never reported as excessive, however low the limit is. */
 const MIN_EXCESSIVE_CONNECTIONS = 16;
 
 interface Capacities {
@@ -87,7 +87,7 @@ export class ClientAccounts {
       return same.map((account) => {
         const { client, connections, connectionsInUse, watches, share, isKubernetes } = account;
         const excessive = this.#excessiveMemory(account);
-        // A fleet with a few connections from each host is no leak.
+        // Check the client's own count too: an application with a few connections from each of many hosts is not leaking.
         if (allConnections > maxConnections && connections >= MIN_EXCESSIVE_CONNECTIONS) excessive.push('connections');
         const row = {
           ...client,

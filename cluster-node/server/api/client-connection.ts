@@ -10,7 +10,7 @@ import { TimeSliceQueue } from './time-slices.ts';
 /** Share of a byte budget that long-lived streams may use; the rest is left to calls. */
 export const STREAM_BUDGET_SHARE = 0.5;
 
-/** A leaked connection has usually carried a login and one request. */
+/** A connection with at most this many calls counts as unused: a leaked one has usually carried a login and one request. */
 const MAX_CALLS_OF_UNUSED = 2;
 
 /** The budgets for the requests of one client on one connection. */

@@ -91,7 +91,7 @@ const LISTEN_BACKLOG = 65_535;
  * A host's OpenSSL configuration may prefer P-384, which adds a round trip and doubles the cost of a handshake.
  */
 const KEY_EXCHANGE_GROUPS = '?X25519MLKEM768:?SecP384r1MLKEM1024/?X25519:P-256:P-384:P-521';
-/** A connection's end has more listeners than Node.js allows without a warning. */
+/** A socket has more listeners than the default maximum, above which Node.js prints a warning. */
 const MAX_SOCKET_LISTENERS = 20;
 /** Number of checks for stalled streams within `stalledMs`. */
 const STALL_ROUNDS = 4;
@@ -114,7 +114,10 @@ export interface ClientBounds extends RequestLimits {
   readonly progressMs: number;
 }
 
-/** The part of `keptBytes` for requests that limits delay. It is too small to make their client a large holder. */
+/**
+ * The share of `keptBytes` for requests that a rate limit delays. It is too small to make their client count as a heavy
+ * user of memory.
+ */
 const DELAYED_SHARE = 3 / 16;
 
 export const defaultClientBounds: ClientBounds = {

@@ -30,7 +30,10 @@ export function leasedKeys({ machine }: Pick<NodePort, 'machine'>, id: bigint) {
   return { count: keys?.size ?? 0, prefix: first === undefined ? null : prefixOfKey(Buffer.from(first, 'latin1')) };
 }
 
-/** Call this before proposing the lease's end, and the returned function afterwards. A renewal may still save it. */
+/**
+ * Call this before proposing a lease's expiry, and call the returned function afterwards. It records the expiry unless
+ * a renewal has saved the lease.
+ */
 export function prepareExpiryEvent(port: Pick<NodePort, 'machine' | 'meter'>, id: bigint): () => void {
   const { prefix } = leasedKeys(port, id);
   const client = prefix === null ? null : leaseOwner(port, id);

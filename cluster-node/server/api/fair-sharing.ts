@@ -20,23 +20,26 @@ import { type RenewalPriority, RenewalPace } from './renewal-pace.ts';
 import { MAX_LANE_SEATS, type ReleaseSeats, RequestLane } from './request-lane.ts';
 import { WriteWindow } from './write-window.ts';
 
-/** Clients compete for this long after two of them have sent requests to any nodes. */
+/** The cluster counts as contended for this long after two different clients have sent requests, to any of its nodes. */
 const CONTENDED_MS = 10_000;
 /** How much longer than on an idle cluster a request may take before heavy clients are queued. */
 const TOLERATED_DELAY_MS = 4;
-/** A console competes with the clients once a call has been delayed this long. Faster calls leave a lone client unrestricted. */
+/** A console's call counts as contention once it has been delayed this long. Faster calls leave a sole client unrestricted. */
 const CONSOLE_DELAY_MS = 250;
-/** How much longer than on an idle cluster large writes may take before even a client that is alone is queued. */
+/** Even a sole client is queued once large writes take this much longer than on an idle cluster. */
 const BACKLOG_MS = 200;
-/** With fast disks, a shorter backlog costs throughput whenever a busy node stalls. */
+/** The minimum backlog allowed. With fast disks, a shorter one would reduce throughput whenever a busy node stalls. */
 const MIN_BACKLOG_MS = 500;
-/** The leader's limit on undecided slots keeps a backlog of smaller writes down to a few batches. */
+/**
+ * Smaller writes free their seats as soon as they fail: the leader's limit on undecided slots keeps their backlog to a
+ * few batches.
+ */
 const SMALL_WRITE_BYTES = 1024;
-/** A request with less time left after the queue, besides twice the current latency, is not started. */
+/** A queued request is started only if its remaining time is at least this plus twice the current latency. */
 const MIN_TIME_LEFT_MS = 50;
 
 const WRITES = /\/(Put|Txn|DeleteRange|Compact|LeaseGrant|LeaseRevoke)$/;
-/** Other methods, such as a login, mostly wait for something else. They hold a seat only while they start. */
+/** The methods that hold a seat until they finish. Others, such as a login, mostly wait, and hold one only while they start. */
 const HOLDS_SEAT = /^\/etcdserverpb\.(KV|Lease)\//;
 
 const nowMs = () => performance.now();
@@ -52,14 +55,14 @@ export class FairSharing {
   readonly #lanes: Record<'reads' | 'writes', RequestLane>;
   readonly #window = new WriteWindow(() => Math.max(MIN_BACKLOG_MS, this.idleLatencyMs + BACKLOG_MS));
   readonly #renewalPace = new RenewalPace();
-  /** A renewal of no lease changes nothing, and is decided after the writes that the leader already has. */
+  /** Renewing `NO_LEASE` serves as a barrier: it changes nothing, and is decided after the writes that the leader already has. */
   readonly #barriers: LeaseRenewals;
   /** Up to two of the clients that were active since the last report to the peers. */
   readonly #active = new Set<string>();
   /** When each peer last reported a client's write, by member slot. */
   readonly #writingPeers = new Map<number, number>();
   readonly #latest = { key: '', atMs: -Infinity };
-  /** The last request of any client other than the latest. */
+  /** The time of the last request from any client other than the one in `#latest`. */
   #otherAtMs = -Infinity;
   #hasLeader = true;
 
@@ -153,7 +156,7 @@ export class FairSharing {
     };
   }
 
-  /** Without a leader, a queue would only keep clients from learning that there is none. */
+  /** False without a leader, because queueing would only keep clients from learning that there is no leader. */
   #isContended(atMs: number): boolean {
     return this.#hasLeader && atMs - this.#otherAtMs < CONTENDED_MS;
   }
@@ -164,7 +167,7 @@ export class FairSharing {
     return !this.#hasLeader;
   }
 
-  /** A write that has timed out stays in the leader's backlog, so it keeps its seats until that has been written. */
+  /** A write that has timed out stays in the leader's backlog, so it keeps its seats until that backlog has been written. */
   #releaseAfterFailure(release: ReleaseSeats): (error: unknown) => void {
     return (failure) => {
       const cause = failure instanceof GrpcError ? failure.cause : null;
@@ -177,13 +180,16 @@ export class FairSharing {
     };
   }
 
-  /** All writes go to one leader, which has no more room for them than a single node has. */
+  /** Divides the write seats among the nodes that receive writes, because all writes go to a single leader. */
   #divideWriteSeats(): void {
     for (const [peer, atMs] of this.#writingPeers) if (nowMs() - atMs >= CONTENDED_MS) this.#writingPeers.delete(peer);
     this.#lanes.writes.maxSeats = MAX_LANE_SEATS / (1 + this.#writingPeers.size);
   }
 
-  /** A console skips the lanes, but not the backlog behind them, which shrinks only while clients compete. */
+  /**
+   * Counts a slow console call as contention. Consoles skip the lanes but still wait behind the leader's backlog, which
+   * shrinks only under contention.
+   */
   #competeIfSlow(
     { counts, who }: CountedCall,
     answer: GrpcResponse | Promise<GrpcResponse>,
@@ -269,9 +275,9 @@ interface QueuedCall {
 }
 
 /**
- * Without a leader, a write that does not wait for a leader leaves the queue, so that its method fails it at once. The
- * others stay, or the next leader would begin with all of them as its backlog. While the disk is backlogged, the
- * running requests do not finish, so all queued requests are sent to another node.
+ * Queues a request. Without a leader, a write that will not wait for one leaves the queue and fails at once. Other
+ * writes stay queued, or the next leader would start with all of them as its backlog. While the disk is backlogged,
+ * running requests do not finish, so all queued requests are redirected to another node.
  */
 function queued(
   lane: RequestLane,

@@ -132,7 +132,7 @@ export class BidiCall implements StreamListener, BidiStream, TimeSlicedTask {
     if (!this.room.take(bytes)) return this.fail(budgetExhaustedError());
     this.unsentBytes += bytes;
     this.counted.sent(length);
-    // `onDrained` may be called before this returns.
+    // The write may call `onDrained` before it returns.
     if (tail.length > COPIED_BYTES) this.#stream.write(grpcFrameHead(message, tail.length), tail);
     else this.#stream.write(grpcFrame(message, tail));
   }

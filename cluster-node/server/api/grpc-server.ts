@@ -34,7 +34,7 @@ export interface GrpcCall {
   readonly counted: CountedCall;
   /** Milliseconds left for this call at its start, the caller's deadline bounded by the server's. */
   readonly timeoutMs: number;
-  /** How long a limit may delay the call, which the server's deadline does not bound. Missing: `timeoutMs`. */
+  /** The client's own timeout, not capped by the server's: how long a rate limit may delay the call. Default: `timeoutMs`. */
   readonly clientTimeoutMs?: number;
   /** False: a limit must refuse the call instead of delaying it. */
   readonly mayWait?: boolean;
@@ -80,7 +80,7 @@ const STREAM_BYTES = 16 * 1024;
 const CHUNK_BYTES = 256;
 /** Overhead of an idle bidirectional stream. Its messages are charged separately. */
 const CONVERSATION_BYTES = 4 * 1024;
-/** Largest request for a stream of answers; the stream's own share of the budget covers it. */
+/** Largest request of a server-streaming call. The stream's fixed charge to the budget covers a request of this size. */
 const SMALL_REQUEST_BYTES = 4 * 1024;
 /**
  * This much of an answer is reserved with the stream, so that an admitted change can always be answered, whatever other
@@ -103,7 +103,10 @@ export function maxCallTimeoutMs(path: string, limits: GrpcLimits): number {
   return longCalls.has(path) ? Infinity : limits.maxTimeoutMs;
 }
 
-/** Consoles ask for Synod's snapshot by etcd's method, which nodes of every release know. Unlike gRPC libraries, they send no user-agent. */
+/**
+ * Consoles request Synod's snapshot through etcd's method, which nodes of every release know. They are recognized by
+ * the missing user-agent header, which gRPC libraries send.
+ */
 function methodOf(headers: RequestHeaders): string {
   const path = headers.get(':path') ?? '';
   return path === ETCD_SNAPSHOT_METHOD && !headers.has('user-agent') ? SYNOD_SNAPSHOT_METHOD : path;

@@ -38,7 +38,10 @@ export interface StreamingParts {
   readonly maxMessageBytes: number;
 }
 
-/** The pause after other work. A response takes about 1 ms, so a busy node gives the stream a third of its time. */
+/**
+ * How long the stream pauses if the node has done other work. A response takes about 1 ms, so a busy node gives the
+ * stream a third of its time.
+ */
 const YIELD_MS = 2;
 
 export class StreamingCall implements StreamListener {

@@ -6,8 +6,8 @@ import type { WorkSteps } from '../../kv/steps.ts';
 import { FairQueue, NO_CLIENT } from './fair-queue.ts';
 
 /**
- * A put needs four or five iterations of the event loop, and waits in each. So reads get only as long as the node's
- * other work took since their last time slice, within these limits.
+ * Bounds of a time slice for reads. Within them, a slice lasts as long as the node's other work took since the last
+ * slice, because a put needs four or five event loop iterations and waits for a slice in each.
  */
 const MIN_SLICE_MS = 0.1;
 const MAX_SLICE_MS = 1;

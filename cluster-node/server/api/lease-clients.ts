@@ -1,4 +1,4 @@
-/** Who was granted each lease, or renewed it last, through this node. That is not replicated, and not kept on disk. */
+/** Records which client obtained or last renewed each lease through this node. This is neither replicated nor stored on disk. */
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
 import {
   type InspectionAnswer,

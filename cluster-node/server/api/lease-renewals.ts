@@ -37,7 +37,10 @@ export class LeaseRenewals {
   /** The proposal that `#next` waits for. */
   #awaited: Batch | null = null;
 
-  /** While `isCrowded`, proposals are `PATIENCE_MS` apart, which leaves the CPU to the clients that still connect. */
+  /**
+   * While `isCrowded` is true, proposals are `PATIENCE_MS` apart, which leaves CPU time for clients that are still
+   * connecting.
+   */
   constructor(port: NodePort, by: Requester = { isPatient: true }, isCrowded = () => false) {
     this.#isCrowded = isCrowded;
     this.#by = by;

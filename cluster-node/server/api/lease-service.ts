@@ -149,7 +149,7 @@ interface KeepAliveParts {
 const RENEWAL_BYTES = 512;
 /** A delayed renewal waits for a tenth of its lease's time to live, and at most this long. */
 const MAX_RENEWAL_DELAY_MS = 500;
-/** A delay does not slow down a client that never waits for responses, so further renewals of the same lease are dropped. */
+/** Further renewals of the same lease are dropped, because delays do not slow a client that never waits for responses. */
 const MAX_DELAYED_PER_LEASE = 16;
 /** Each delayed renewal reports at most this many lost leases. The client learns of the rest when it renews again. */
 const MAX_REPORTED_AS_LOST = 1024;
@@ -184,7 +184,7 @@ class KeepAliveStream implements BidiHandler {
     if (!isOverLimit && pace === 'immediate') return this.#renew(ID);
     const delayed = this.#delayed.get(pacedId) ?? 0;
     const isDropped = pace === 'surplus' ? delayed > 0 : isOverLimit && delayed >= MAX_DELAYED_PER_LEASE;
-    // A delay slows down a client that renews in a loop, but costs it no lease.
+    // Delaying a renewal slows a client that renews in a loop, without letting its lease expire.
     if (!isDropped) return this.#renew(ID, pacedId);
     if (pacedId === NO_LEASE) {
       if (!speaker.room.take(ID_BYTES)) throw budgetExhaustedError();
@@ -264,8 +264,8 @@ class KeepAliveStream implements BidiHandler {
 }
 
 /**
- * A lease counts from its renewal, but its holder counts from the answer, so the whole seconds in between are
- * subtracted. 0: no such lease.
+ * Subtracts the whole seconds that the renewal took, because the lease's time runs from the renewal but its holder
+ * counts from the response. 0: no such lease.
  */
 function leftOf(seconds: number | null, askedAtMs: number): number {
   return Math.max(0, (seconds ?? 0) - Math.floor((performance.now() - askedAtMs) / 1000));

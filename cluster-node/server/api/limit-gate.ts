@@ -17,17 +17,23 @@ import { RateLimitQueue, type WaitResult } from './limit-queue.ts';
 import { lookUpOwnership, type RemovalTarget, readLimitedRequest } from './limited-request.ts';
 import type { NodePort } from './port.ts';
 
-/** A client that retries without a pause would otherwise load the node as much with refusals as with requests. */
+/** Refusals are delayed this long. Otherwise a client that retries at once would load the node as much as if it were served. */
 const REFUSAL_DELAY_MS = 1000;
-/** A delayed request keeps this long, or a quarter of its timeout, to run: timing out leaves the outcome unknown. */
+/**
+ * Time reserved for running a delayed request, capped at a quarter of its timeout, because a timeout leaves the outcome
+ * unknown.
+ */
 const RUN_MS = 500;
 /** The minimum charge for a waiting request, which limits the number of waiting requests. */
 const MIN_WAITER_BYTES = 16 * 1024;
-/** A release that keeps failing, for example on its comparison, would otherwise be an unlimited write. */
+/**
+ * Caps the attempts to release one key. Otherwise a release that keeps failing, say on its comparison, would evade the
+ * rate limit.
+ */
 const ATTEMPTS_PER_KEY = { max: 3, perMs: 60_000 };
-/** For all keys that have used up their attempts, so that they can still be released. */
+/** A client's extra allowance for keys that have used up their attempts, so that those keys can still be released. */
 const RETRIES_PER_CLIENT = { max: 1, perMs: 1000 };
-/** Requests that may be releases share their read barriers, which the limit does not cover. */
+/** Requests that may be releases share one read barrier per interval, because the rate limit does not cover those barriers. */
 const BARRIER_INTERVAL_MS = 50;
 
 interface GateParts {
@@ -51,7 +57,7 @@ export class RateLimitGate {
   readonly #queue: RateLimitQueue;
   readonly #attempts = new Allowance(ATTEMPTS_PER_KEY);
   readonly #retries = new Allowance(RETRIES_PER_CLIENT);
-  /** Invariant: these read barriers have not begun, so they cover all writes before any request that joins them. */
+  /** Invariant: these read barriers have not started yet, so each covers all writes that precede any request that joins it. */
   readonly #nextBarriers = new Map<ApiCaller['isPatient'], Promise<void>>();
 
   constructor(parts: GateParts) {

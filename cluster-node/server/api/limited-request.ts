@@ -67,8 +67,9 @@ function subjectOfTransaction(txn: pb.TxnRequest): Subject {
 }
 
 /**
- * A client holds the leases that its application has granted or renews, and the keys that are attached to them. A lease
- * of unknown origin may be its own. `id` differs each time that a lock is taken. null: no such key or lease exists here.
+ * Whether the client holds a lease or key. It holds the leases that its application has granted or renews, and their
+ * keys; a lease of unknown origin counts as held. `id` differs each time that a lock is taken. null: no such key or
+ * lease exists here.
  */
 export function lookUpOwnership(
   port: NodePort,

@@ -48,7 +48,7 @@ export class LockQueue {
     this.#user = caller.user();
     this.#author = caller.author();
     this.#isPatient = caller.isPatient;
-    // Nodes of every release must be able to execute a lock or an election.
+    // Cap the size at the default limit, because nodes of every release must be able to execute the request.
     this.#mostBytes = Math.min(maxRequestBytes, DEFAULT_REQUEST_BYTES);
   }
 
@@ -83,8 +83,8 @@ export class LockQueue {
       if (hasWaited) await this.catchUp();
       signal.throwIfAborted();
     } catch (error) {
-      // If the lease was granted here, a retry gets a new lease and would wait behind this key. So the key is deleted,
-      // or else the client is informed that the outcome is unknown.
+      // If this call granted the lease, a retry would get a new lease and wait behind this key. So delete the key, and if
+      // that fails, tell the client that the outcome is unknown.
       if (lease === 0n) await this.#cleanUp(deletionOf(key, createRevision)).catch(() => failAfterWrite(error));
       else await this.#stopWaiting(name, place).catch(() => undefined);
       throw error;
@@ -143,7 +143,7 @@ export class LockQueue {
   async #txn(request: pb.TxnRequest, call: ClientCall | undefined): Promise<pb.TxnResponse> {
     if (encodeMessage(pb.TxnRequest, request).length > this.#mostBytes) throwEtcdError(etcdErrors.requestTooLarge);
     const result = await this.#propose({ kind: 'txn', request }, call).catch(rethrowAsGrpcError);
-    // etcd passes on only the message of an error from its store.
+    // Like etcd, pass on only the message of a store error, not its code.
     if (result.kind === 'error') throwEtcdError({ ...result.error, code: grpcCode.unknown });
     if (result.kind !== 'txn') throw new Error(`a transaction was answered with the result of a ${result.kind}`);
     return result.response;
@@ -226,7 +226,7 @@ export class LockQueue {
   #watch(range: KeyRange, onChange: () => void): () => void {
     const { watches } = this.#port;
     let isStopped = false;
-    // The machine may have been replaced since the last time.
+    // Look up the machine on each call, because it may have been replaced.
     const begin = () => watches.add(watcher, this.#port.machine.revision + 1);
     const watcher: Watcher = {
       range,

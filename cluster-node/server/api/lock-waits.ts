@@ -13,7 +13,7 @@ import { leaseOwner } from './conflicts.ts';
 import { lockKeySuffixes } from './inspection/leases.ts';
 import type { NodePort } from './port.ts';
 
-/** Bounds the search for holders, which also passes deleted keys. Waits for further locks are counted without a holder. */
+/** Limits the keys, including deleted ones, scanned to find lock holders. Beyond it, waits are counted without a holder. */
 const MAX_KEYS_PER_SECOND = 50_000;
 
 /** Ends a wait. */
@@ -120,8 +120,8 @@ export function noteTransaction(
 }
 
 /**
- * An attempt to lock creates a key with a lease unless it exists. Either that key is the lock, or it joins a queue whose
- * first key the transaction reads.
+ * Finds the key that blocks a lock attempt, which is a transaction that creates a leased key unless it exists. Either
+ * that key is the lock itself, or it joins a queue whose first key the transaction reads.
  */
 function rivalOf(port: NodePort, { compare, success }: pb.TxnRequest, response: pb.TxnResponse): VersionRef {
   const put = success[0]?.request;

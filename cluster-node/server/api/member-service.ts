@@ -51,7 +51,10 @@ export function memberMethods(port: NodePort, clientScheme: 'http' | 'https'): [
   return Object.entries(methods).map(([name, method]) => [`/etcdserverpb.Cluster/${name}`, method]);
 }
 
-/** The request has only a peer URL, so the rest follows rules by which the node can be configured (docs/reference/files.md). */
+/**
+ * The request has only a peer URL. The node ID, name and client port follow documented rules, so that the new node can
+ * be configured to match (docs/reference/files.md).
+ */
 function add(port: NodePort, { peerURLs }: pb.MemberAddRequest, call: GrpcCall) {
   const place = placeIn(peerURLs);
   if (port.members.some((member) => isAt(member, place))) throwEtcdError(memberErrors.urlExists);

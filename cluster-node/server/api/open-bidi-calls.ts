@@ -7,7 +7,7 @@ import type { RequestHeaders } from './http2/header-decoder.ts';
 import type { Client } from '../../shared/contract/clients/client-calls.ts';
 import { isEssentialMethod } from './call-counting.ts';
 
-/** A leader that is missing only briefly does not end streaming calls. */
+/** Streaming calls end only after this many polls without a leader, so that they survive a brief election. */
 const POLLS_WITHOUT_LEADER = 2;
 
 export class OpenBidiCalls {

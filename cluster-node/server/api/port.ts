@@ -56,7 +56,10 @@ export interface ClientCall {
   readonly departure: 'cancelled' | 'timedOut' | null;
   /** Monotonic. */
   readonly deadlineMs: number;
-  /** The node sets this number and the callback for the latest write. The callback gets it when the client leaves. */
+  /**
+   * The node sets `proposal` and `onDeparture` for the latest write. When the client leaves, `onDeparture` is called
+   * with `proposal`.
+   */
   proposal: number;
   onDeparture: ((proposal: number) => void) | null;
 }
@@ -71,8 +74,9 @@ export interface Requester {
   /** Left out for a write that must happen even if the client has gone. */
   readonly call?: ClientCall | undefined;
   /**
-   * Gives the part of the operation that is logged. It is called while the machine is in exactly the state that the
-   * entry will be applied to, and must not throw. Such a request needs this node to lead, and is not retried.
+   * Returns the part of the operation to write to the log. It is called while the machine is in exactly the state that
+   * the entry will be applied to, and must not throw. Such a request requires this node to be the leader, and is not
+   * retried.
    */
   readonly narrow?: () => KvOperation;
 }

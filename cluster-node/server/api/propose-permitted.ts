@@ -32,7 +32,7 @@ export function authorizeAndPropose(
     return checked instanceof Promise ? checked.then(afterCheck) : afterCheck(checked);
   };
   const user = caller.user();
-  // A compaction without a user passes as the leader's own, so this node must be sure that there are no users.
+  // A compaction without a user is treated as the leader's own, so first use a read barrier to confirm that no users exist.
   const isDoubtful = user === undefined ? operation.kind === 'compact' : denialOf(port, operation, user) !== null;
   if (!isDoubtful) return propose(user);
   return port.readBarrier(timeoutMs, caller).then(() => {

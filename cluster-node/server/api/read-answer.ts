@@ -31,7 +31,7 @@ const LONG_BYTES = 128 * 1024;
 const PAIRS_MEASURED = KEYS_PER_WORK_STEP / 8;
 /** What gRPC's libraries can receive, and etcd's limit. */
 const MAX_ANSWER_BYTES = 2 ** 31 - 1;
-/** A client that reads very slowly must not make the store grow without end. */
+/** How long a read may hold back compaction, so that a very slow client cannot make the store grow without limit. */
 const HOLDS_BACK_MS = 5 * 60_000;
 /** Memory for each version that a read names, with the copy for sorting. */
 const REF_BYTES = 16;
@@ -182,7 +182,7 @@ class AnswerWriter {
     return revisionHeader(kind === 'range' ? this.#reading.revision : 0);
   }
 
-  /** Protobuf's fields may come in any order, so the repeated field follows all others. */
+  /** Encodes the repeated field after all other fields, which is valid because protobuf allows any field order. */
   #protobufParts(read: ReadResult, header: ResponseHeader): (Buffer | Chunk)[] {
     const rest = Buffer.from(encoded(this.#response(read, header, false)));
     if (read.kind === 'range') return [rest, ...(this.#chunks.get(read) ?? [])];

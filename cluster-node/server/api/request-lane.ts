@@ -31,7 +31,7 @@ export interface LaneOptions {
    * of large requests could exceed what the disk writes, and the limit would then grow with the backlog.
    */
   readonly minSeatsPerMs: number;
-  /** Also limits a client that is alone. Only small requests of light clients bypass it. */
+  /** Limits the bytes being written, even for a sole client. Only small requests of light clients bypass this window. */
   readonly window?: WriteWindow;
   /** The limit shrinks if even the fastest request of a round takes longer. */
   readonly targetMs: () => number;
@@ -129,7 +129,7 @@ export class RequestLane {
     return this.#isLight(request.who) && (isSmall(request) || this.#hasWindow(nowMs));
   }
 
-  /** A thousand light clients of one application are not light together. */
+  /** Checks the application's seats too, because a thousand light clients of one application add up to a heavy load. */
   #isLight(who: KeyedClient): boolean {
     return (
       (this.#seatsOfClients.get(who.key) ?? 0) < LIGHT_SEATS &&
@@ -142,7 +142,8 @@ export class RequestLane {
     if (isBypass) this.#bypassSeats += seats;
     if (!isBypass || !isSmall(request)) this.#options.window?.take(request.bytes);
     this.#charge(request.who, seats);
-    // Free seats after this event loop iteration, or it could admit unlimited requests that finish at once.
+    // Free the seats only after this event loop iteration, or one iteration could admit unlimited requests that finish at
+    // once.
     request.start((isWritten = false) => {
       this.#finished.push({ request, startedAtMs, isBypass, isWritten });
       this.#scheduleSlice();
@@ -180,7 +181,8 @@ export class RequestLane {
     this.#round.fastestMs = Math.min(this.#round.fastestMs, nowMs - latestStartMs);
     if (latestStartMs >= this.#round.beganAtMs) this.#endRound(nowMs);
     this.#startQueued(nowMs);
-    // Otherwise each request of a short burst would wait for a long request of another client to end.
+    // Let these clients' next requests bypass the queue if they may. Otherwise each request of a short burst would wait for
+    // another client's long request.
     for (const { request } of finished) {
       const next = this.#queue.size > 0 && this.#queue.peekOf(request.who);
       if (!next || !this.#mayBypass(next, nowMs)) continue;

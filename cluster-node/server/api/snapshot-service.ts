@@ -20,7 +20,7 @@ import type { ResponseSource, StreamingMethod } from './grpc-stream.ts';
 import type { NodePort, SnapshotSource } from './port.ts';
 import { waitUntilApplied } from './settled.ts';
 
-/** A snapshot view holds memory until it has been read. */
+/** Maximum number of concurrent snapshots. Each holds memory until it has been read. */
 const AT_ONCE = 2;
 const READ_BARRIER_MS = 7000;
 const ALIGNED_BYTES = 512;
@@ -59,7 +59,7 @@ export function snapshotMethods(port: NodePort): [string, StreamingMethod][] {
   return [
     [ETCD_SNAPSHOT_METHOD, (_, caller) => send(acknowledged(caller), () => databaseOf(port))],
     [SYNOD_SNAPSHOT_METHOD, (_, caller) => send(acknowledged(caller), own)],
-    // For a cluster that has lost its majority permanently.
+    // Skips the read barrier, so that it works in a cluster that has lost its majority permanently.
     [LOCAL_SNAPSHOT_METHOD, () => send(() => Promise.resolve(), own)],
   ];
 }
@@ -71,12 +71,12 @@ function databaseOf({ machine }: NodePort): SnapshotSource {
 }
 
 /**
- * The remaining size is known only once the file is complete. It is 0 until the last chunk, which carries the length of
- * what follows. So each chunk is held back until the next one exists.
+ * The file's size is known only at its end, so `remainingBytes` is 0 until the last chunk, where it is the length of
+ * what follows. To recognize the last chunk, each chunk is held back until the next one exists.
  */
 function* answersOf(chunks: Iterable<Uint8Array>, header: pb.ResponseHeader): Generator<Uint8Array, undefined, void> {
   const hash = createHash('sha256');
-  // Fresh buffers would make the garbage collector scan the whole store again and again.
+  // Reuse one buffer, because new buffers would make the garbage collector scan the whole store repeatedly.
   let memory = Buffer.alloc(HEAD_ROOM);
   let [heldBytes, totalBytes] = [0, 0];
   const heldAnswer = (remainingBytes: bigint) => {

@@ -76,7 +76,7 @@ export class TaskThrottle implements Listener {
     const dueAtMs = performance.now() + restMs;
     setTimeout(() => {
       this.#isResting = false;
-      // Without making up for an overlong pause, lease renewals would starve behind other work, such as handshakes.
+      // Grant extra slices after an overlong pause, or other work, such as handshakes, would starve lease renewals.
       const lateMs = Math.min(performance.now() - dueAtMs, MAX_REST_MS);
       this.#serve(talker, Math.max(1, Math.floor(lateMs / (REST * SLICE_MS))));
     }, restMs);

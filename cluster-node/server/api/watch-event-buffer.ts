@@ -8,7 +8,7 @@ import { type EncodedEvents, RESPONSE_OVERHEAD_BYTES } from './watch-events.ts';
 
 /** From this many watchers of the same keys on one node, their events are gathered. */
 export const MIN_WATCHERS_TO_BATCH = 32;
-/** About ten times what a response costs node and client together. */
+/** The pause between rounds, per watcher: about ten times the combined time that node and client spend on one response. */
 const REST_MS_PER_WATCHER = 0.15;
 const MAX_REST_MS = 50;
 const MAX_RESPONSE_BYTES = 64 * 1024;

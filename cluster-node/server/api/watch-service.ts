@@ -27,9 +27,9 @@ import { type WatchRequest, WatchRequests } from './watch-requests.ts';
  * from the history.
  */
 const MAX_UNSENT_BYTES = 1024 * 1024;
-/** The corresponding limit for the events that a stream gathers. Its watchers share their memory. */
+/** Like `MAX_UNSENT_BYTES`, for the events that a stream holds back for batching. The stream's watchers share this memory. */
 const MAX_HELD_BYTES = 8 * 1024 * 1024;
-/** One revision may delete millions of keys. */
+/** A watcher is cancelled if a batch of its events exceeds this size. One revision may delete millions of keys. */
 const MAX_NEWS_BYTES = 64 * 1024 * 1024;
 /** Approximate memory of a watcher besides its keys. */
 const WATCHER_BYTES = 1024;
@@ -139,7 +139,7 @@ class WatchStream implements BidiHandler {
       prevKv: request.prevKv,
       fragment: request.fragment,
       progressNotify: request.progressNotify,
-      // A filter has the number of the type that it leaves out.
+      // A filter's enum value equals the value of the event type that it excludes.
       leavesOut: allTypes.filter((type) => request.filters.includes(type)),
       onInStep: () => this.#tellProgressSoon(),
       onLost: () => this.#forget(watchId),
@@ -274,7 +274,7 @@ class StreamWatcher implements Watcher, EventRecipient {
     const { speaker, held } = this.#stream;
     const { isOpen, unsentBytes, room } = speaker;
     if (!isOpen || unsentBytes >= MAX_UNSENT_BYTES || held.bytes >= MAX_HELD_BYTES) return false;
-    // Thousands of slow streams cannot have a full queue each.
+    // Queue more events only while memory is ample, because thousands of slow streams cannot each have a full queue.
     return unsentBytes + held.bytes === 0 || room.isAmple;
   }
 
@@ -342,7 +342,7 @@ class StreamWatcher implements Watcher, EventRecipient {
 
   onLost(compactedUpTo: number | null): void {
     if (compactedUpTo !== null) countRequest(this.#stream.speaker, this.#parts.prefix, etcdErrors.compacted);
-    // Without a revision, as etcd does.
+    // As in etcd, the response header carries no revision.
     if (compactedUpTo !== null) this.#say({ canceled: true, compactRevision: BigInt(compactedUpTo) });
     else this.#say({ canceled: true, cancelReason: 'etcdserver: the events of one revision are too large to send' });
     this.#parts.onLost();

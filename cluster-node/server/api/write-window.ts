@@ -3,7 +3,7 @@
  * writes its backlog in order, one batch per sync. A longer backlog adds no throughput, and delays every later write.
  */
 
-/** Always allowed: most of one batch. */
+/** The minimum window, which is most of one batch. */
 const MIN_BYTES = 768 * 1024;
 /** Twice the largest send window between two nodes. It bounds the backlog if the disks suddenly become slow. */
 const MAX_BYTES = 8 * 1024 * 1024;

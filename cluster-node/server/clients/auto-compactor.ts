@@ -49,7 +49,8 @@ export class AutoCompactor {
   #dueByAge(retentionMs: number, nowMs: number): number | null {
     const noted = this.#noted;
     const stepMs = retentionMs * STEP_RATIO;
-    // A running node saves at every step. Any time beyond that is downtime or a wrong clock, and must not cost history.
+    // A running node saves the ages at every step, so count at most one step since the last save. Any more is downtime or a
+    // wrong clock, and must not cause history to be compacted.
     if (noted.length === 0)
       for (const { revision, ageMs } of this.#ages?.load(stepMs) ?? []) noted.push({ atMs: nowMs - ageMs, revision });
     const last = noted.at(-1);

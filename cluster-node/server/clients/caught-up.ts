@@ -41,7 +41,8 @@ export class CaughtUpMonitor {
     const proved = this.#proved;
     this.#proved = null;
     if (proved === null) return null;
-    // The wall clock may have been set back since, and the monotonic clock stops while the host is suspended.
+    // Use the earlier of two estimates: the wall clock may have been set back, and the monotonic clock stops during a
+    // suspend.
     return Math.floor(Math.min(proved.atUnixMs, this.#parts.nowUnixMs() - (this.#parts.nowMs() - proved.atMs)));
   }
 }

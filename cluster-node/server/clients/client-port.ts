@@ -260,7 +260,7 @@ export class ClientPort implements NodePort {
 
   propose(operation: KvOperation, timeoutMs: number, by?: Requester): Promise<OperationResult> {
     if (!this.stamper.isUnchecked) return this.#propose(operation, timeoutMs, by);
-    // The request needs a leader anyway, and by then the peers have reported their clocks.
+    // Wait for a read barrier, by which time the peers have reported their clocks. The request needs a leader anyway.
     const deadlineMs = performance.now() + timeoutMs;
     return this.readBarrier(timeoutMs, by).then(
       () => this.#propose(operation, Math.max(0, deadlineMs - performance.now()), by),

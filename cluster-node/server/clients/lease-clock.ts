@@ -74,7 +74,10 @@ export class LeaseClock {
     return this.#slots.marks.map(({ slot, atMs }) => [slot, Math.floor(this.#timeMs - atMs)]);
   }
 
-  /** Takes another node's `ages`. They apply from the next poll, or the time since the last poll would count twice. */
+  /**
+   * Accepts another node's `ages`. They take effect at the next poll; otherwise the time since the last poll would
+   * count twice.
+   */
   hear(ages: SlotAges): void {
     this.#heard = this.#heard.concat(ages);
   }

@@ -27,7 +27,7 @@ export class LocalReaders {
     if (!this.#lastReport) this.#report(true);
   }
 
-  /** Reports can be lost, and a peer forgets them when it reconnects. `nowMs` is monotonic. */
+  /** Repeats the report, because it can be lost, and a peer forgets it when it reconnects. `nowMs` is monotonic. */
   repeat(nowMs: number): void {
     if (this.#hasNewRead || this.#parts.hasWatchers()) this.#readAtMs = nowMs;
     this.#hasNewRead = false;

@@ -26,7 +26,7 @@ export class MajorityClock {
     this.#heard.set(from, [offsetMs, this.#heard.get(from)?.[0] ?? offsetMs]);
   }
 
-  /** Call this often. With fewer clocks than a majority, the earliest counts. */
+  /** Call this often. If the clocks of a majority are not known, the earliest known clock is used. */
   adjust(own: { member: MemberSlot; unixMs: number }, voters: readonly MemberSlot[], nowMs: number): void {
     const ownMs = own.unixMs - nowMs;
     const offsets = voters.flatMap((member) => {

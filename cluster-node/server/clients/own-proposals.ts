@@ -4,8 +4,9 @@ import type { NodeConfig } from '../../shared/contract/cluster/node-config.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
 
 /**
- * Whether this node ends leases and compacts now. The first slot of a later generation supersedes the earlier
- * generation, so that slot is left to a client: the mere passing of time must not stop a majority that has returned.
+ * Whether this node may propose lease expiries and compactions. It leaves a new generation's first slot to a client,
+ * because writing that slot supersedes the earlier generation, and a timer alone must not stop an old majority that has
+ * returned.
  */
 export function mayProposeHousekeeping(
   { role, decidedUpTo }: Pick<CoreStatus, 'role' | 'decidedUpTo'>,

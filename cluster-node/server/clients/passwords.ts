@@ -12,7 +12,7 @@ const MAX_WAITING = 64;
 /** Up to this queue length, a client with no queued job is still admitted. It need not wait for the whole queue. */
 const MAX_WAITING_CLIENTS = 256;
 const REMEMBERED_CHECKS = 1024;
-/** bcrypt reads 72 bytes, and no character is shorter than a byte. */
+/** Passwords are cut to this length. That changes no result: bcrypt reads only 72 bytes, and a character takes at least one. */
 const READ_CHARACTERS = 73;
 
 type Task = PromiseWithResolvers<unknown> & { readonly job: PasswordJob };

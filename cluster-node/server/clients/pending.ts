@@ -166,7 +166,10 @@ export class PendingCalls {
   readonly #sharedReads = new Dated<SharedRead>();
   /** Reads that are answered once the slot is applied here; some may have ended. */
   #awaited: { readonly slot: Slot; readonly readers: readonly number[] }[] = [];
-  /** The request that new reads join until the core takes it, because only then is the decided slot determined. */
+  /**
+   * The read-index request that new reads join. They can join until the core takes it, because only then is its slot
+   * determined.
+   */
   #sharedRead: number | null = null;
   /** The sequence number of the last `ownRead`. */
   #ownRead = 0;
@@ -186,8 +189,9 @@ export class PendingCalls {
   }
 
   /**
-   * The proposal is abandoned when its client leaves, or at the client's deadline. If it was sent by then, it still waits
-   * for its result: the caller may have to undo it, and keeps the client's budget while the cluster works on it.
+   * The proposal is abandoned when its client leaves, or at the client's deadline. If it was already sent, the promise
+   * still waits for its result: the caller may have to undo the write, and holds the client's budget while the cluster
+   * works on it.
    */
   proposal(sequence: number, timeoutMs: number, client?: ClientCall): Promise<OperationResult> {
     const nowMs = this.#parts.nowMs();
@@ -257,7 +261,7 @@ export class PendingCalls {
   }
 
   readReady(sequence: number, slot: Slot): void {
-    // When this node is far behind, all readers of a slot may have ended before it gets there.
+    // Drop entries whose reads have all ended, which happens when this node is too far behind to reach their slot in time.
     while (this.#awaited[0]?.readers.every((reader) => !this.#reads.has(reader))) this.#awaited.shift();
     this.#awaited.push({ slot, readers: this.#takeReaders(sequence) });
   }
@@ -300,7 +304,7 @@ export class PendingCalls {
     const proposal = this.#proposals.get(sequence);
     if (proposal === undefined) return;
     const reason = proposal.isAbandoned && obstacle === 'busy' ? 'timeout' : obstacle;
-    // A write that its client has cancelled in time has not failed, unless it had no leader to go to.
+    // A write that its client cancelled before the deadline does not count as failed, unless there was no leader.
     if (reason !== 'timeout' || proposal.client?.departure !== 'cancelled') this.#parts.onWriteFailed(reason);
     this.#proposals.reject(sequence, reason, false);
   }

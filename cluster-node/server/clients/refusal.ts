@@ -23,7 +23,7 @@ type CountedClient = ClientsSample['top'][number];
 /** A short time window for failures, so that those left by a transient problem soon stop counting. */
 const JUST_NOW_MS = 2000;
 
-/** The quorum and the alarms explain the other failures. A connection that says nothing may be a port check. */
+/** The failures to report. Others are explained by the quorum or by alarms, and a silent connection may be only a port check. */
 const reasons: Partial<Record<FailureKind, ClientRefusalReason>> = {
   expired: 'handshake',
   untrusted: 'handshake',
@@ -79,14 +79,14 @@ function isLasting(reason: ClientRefusalReason, failures: Parameters<typeof keep
   return keepsFailing(failures) && (reason !== 'timedOut' || failures.failedMsAgo <= JUST_NOW_MS);
 }
 
-/** The node refuses calls for its own reasons, perhaps only one kind of call of a client that is otherwise served. */
+/** Detects calls that fail because of the node itself, even if only one kind of call fails and the client is otherwise served. */
 function ownFault({ recent, failedMsAgo }: CountedClients): ClientRefusal | null {
   if (failedMsAgo === null || failedMsAgo > JUST_NOW_MS) return null;
   const reason = (['internal', 'overloaded'] as const).find((one) => (recent.calls[one] ?? 0) >= MIN_REPORTED_FAILURES);
   return reason === undefined ? null : { reason, forMs: failedMsAgo, wasServed: false };
 }
 
-/** A client that may read is served between its failures, so it never seems to keep failing. */
+/** Detects read-only clients whose writes are denied. Their reads succeed in between, so they never appear to keep failing. */
 function deniedWrites({ top, recent }: CountedClients): ClientRefusal | null {
   const isReadOnly = ({ lastFailure, servedMsAgo, failedMsAgo }: CountedClient) =>
     lastFailure?.outcome === 'denied' &&

@@ -81,7 +81,7 @@ export class ServingMonitor {
     const lockedOut = clients.lockouts.read(clients.nowMs());
     const expiringCertificates = clients.certificates.expiring();
     const refusal = mainRefusalIn(counted, this.#checkedAtMs - this.#changed.atMs);
-    // A node that has just started knows no clients. Only an empty store then shows that none was ever served.
+    // A node that has just started knows no clients, so only an empty store proves that no client was ever served.
     const isUnused = counted.servedMsAgo === null && this.#changed.revision <= 1;
     const isOfStrangers =
       refusal !== null && mayBeUnknownClients(refusal) && (isUnused || clients.lockouts.refusesOnlyStrangers);

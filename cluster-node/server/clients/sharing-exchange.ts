@@ -15,7 +15,10 @@ import type { FairSharing } from '../api/fair-sharing.ts';
 
 /** Limits are sent again this often, in case a message was lost. */
 const REPEAT_MS = 5000;
-/** Load inflates round trips and syncs. So a busy node uses the fastest of this many reports, and an idle node the latest. */
+/**
+ * Load inflates round-trip and sync times, so a busy node uses the fastest of this many measurements. An idle node uses
+ * the latest.
+ */
 const MEASUREMENTS = 240;
 const BUSY_RATIO = 0.25;
 

@@ -9,7 +9,7 @@ import { REPEAT_MS } from '../process/periodic-work.ts';
 import { MajorityClock } from './majority-clock.ts';
 
 const PROPOSAL_MS = 5000;
-/** Times are set back if a majority's clocks have been this far behind the last stamp, for this long. */
+/** Stamp times are corrected once the majority's clock has been `byMs` behind the last stamp for `forMs`. */
 const WRONG = { byMs: 60_000, forMs: 600_000 };
 
 type Port = Pick<NodePort, 'machine' | 'propose' | 'self' | 'members' | 'releaseOf' | 'isConnected'>;
@@ -43,7 +43,7 @@ export class RevisionStamper {
     return this.#isRecording ? { atUnixMs: this.unixMs(), author } : undefined;
   }
 
-  /** This node has heard no other clock since its start, so nothing would correct its own. */
+  /** True if this node has received no peer's clock since it started, so an error in its own clock would go uncorrected. */
   get isUnchecked(): boolean {
     if (this.#clock.hasHeardAnother || !this.#isRecording) return false;
     const { members, self } = this.#port;
@@ -63,7 +63,8 @@ export class RevisionStamper {
     const isBehind = stamps.lastUnixMs - this.unixMs() > WRONG.byMs && this.#clock.isAgreed;
     this.#behindSinceMs = isBehind ? (this.#behindSinceMs ?? nowMs) : null;
     const isWrong = nowMs - (this.#behindSinceMs ?? nowMs) >= WRONG.forMs;
-    // Otherwise nobody could ask for the time between the start of recording and the first write.
+    // Propose a stamp if the current revision has none. Otherwise no time before the first recorded write could be looked
+    // up.
     const lacksTime = revision > Math.max(1, stamps.lastRevision);
     if (!(isWrong || lacksTime) || this.#isProposing || !this.#parts.leads()) return;
     this.#isProposing = true;

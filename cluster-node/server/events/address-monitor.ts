@@ -1,4 +1,7 @@
-/** Raises an alarm while the host lacks an address of the node, as after a new DHCP lease. A pulled cable leaves the address. */
+/**
+ * Raises an alarm while the host lacks one of the node's addresses, as after a new DHCP lease. Unplugging a cable does
+ * not remove the address.
+ */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIP } from 'node:net';

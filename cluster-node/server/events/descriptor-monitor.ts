@@ -8,13 +8,16 @@ import { isOutOfDescriptors } from '../../storage/errors.ts';
 import type { Alarms } from './alarms.ts';
 
 const RESERVE = 24;
-/** More than a node has open besides its clients' connections. With this many to spare, nothing is counted. */
+/**
+ * More descriptors than a node needs besides client connections. If the limit leaves this many spare, open files are
+ * not counted.
+ */
 const AMPLE = 512;
 /** Always allow a few connections: a node that refuses every client is not worth protecting. */
 const LEAST_CONNECTIONS = 4;
 /** Longer than the time between two checks. */
 const EXHAUSTED_ALARM_MS = 2000;
-/** A flood of connections could use up the reserve between two polls. */
+/** Also check after this many new connections, because a flood could use up the reserve between two polls. */
 const POLL_EVERY_CONNECTIONS = 16;
 /** The alarm ends this long after the last refused connection. */
 const QUIET_MS = 5000;

@@ -1,9 +1,6 @@
 import type { EventEmitter } from 'node:events';
 
-/**
- * Events from the log's disk. The running node listens from its construction on; writes before that are awaited where
- * they are made.
- */
+/** Events from the log's disk. The node subscribes when it is constructed; code that writes earlier awaits its own writes. */
 export type DiskEvents = EventEmitter<{
   /** All records up to this sequence number are on disk; the write took `tookMs`. */
   durable: [upTo: number, tookMs: number];

@@ -75,9 +75,12 @@ const LAZY_FLUSH_MS = 200;
 const APPLY_MS = 5;
 /** With this much decided and not applied, the node takes no more entries. */
 const BACKLOG = { slots: 65_536, bytes: 64 * 1024 * 1024 };
-/** Ticks come at least about every 100 ms. After this long without an iteration, the process has been stalled. */
+/** Ticks are at most about 100 ms apart, so this long without an iteration means that the process was stalled. */
 const STALL_MS = 250;
-/** A connection's end is read one event loop iteration after its last request, which may itself take two. */
+/**
+ * Event loop iterations to wait after a stall. A disconnect is read one iteration after the connection's last request,
+ * which may itself take two.
+ */
 const ITERATIONS_AFTER_STALL = 2;
 /** Fills a reserved slot whose request was abandoned. */
 const NO_OP = new Uint8Array(0);
@@ -169,7 +172,10 @@ export class CoreLoop {
     setImmediate(() => this.#onIteration(ITERATIONS_AFTER_STALL));
   }
 
-  /** After a stall, the sockets may hold requests whose clients have left since. Those departures are read first. */
+  /**
+   * After a stall, the sockets may hold requests from clients that have since left. Wait until those disconnects have
+   * been read.
+   */
   #onIteration(spareIterations: number): void {
     const nowMs = this.#parts.nowMs();
     if (spareIterations > 0 && nowMs - this.#drainedAtMs > STALL_MS)
@@ -191,8 +197,8 @@ export class CoreLoop {
       this.#parts.onTicked();
     }
     for (let hasTime = true; !this.#isStopped; ) {
-      // Messages leave first, so that the other nodes' disks work in parallel. Waking the disk thread may take the CPU
-      // from this thread.
+      // Send messages before writing, so that the other nodes' disks work in parallel: waking the disk thread may preempt
+      // this thread.
       this.#parts.peers.flush();
       this.#write();
       if (this.#decided.length === 0) return;
@@ -249,7 +255,7 @@ export class CoreLoop {
     }
     for (const [sequence, request] of abandoned) {
       if (this.#reserved.has(sequence)) {
-        // The leader's queue waits for a value for this slot.
+        // Fill the reserved slot with a no-op, because the leader's queue is blocked until the slot has a value.
         this.#reserved.set(sequence, () => NO_OP);
         this.#parts.onRefused(request, 'busy');
       } else this.#obeyAll(this.#core.step({ kind: 'abandon', request }, this.#parts.nowMs()));
@@ -269,7 +275,8 @@ export class CoreLoop {
         if (this.#isStopped) return;
         this.#parts.onInstall(input.slot);
       }
-      // Otherwise an idle leader would send the first proposal alone, and the others would wait for its sync.
+      // Batch consecutive proposals. Otherwise an idle leader would send the first alone, and the rest would wait for its
+      // sync.
       const isGathering = isProposal(input) && isProposal(this.#inputs[at + 1]);
       this.#obeyAll(this.#core.step(input, this.#parts.nowMs(), isGathering));
     }
@@ -322,7 +329,7 @@ export class CoreLoop {
   #apply({ slot, value, digest }: PaxosEntry): boolean {
     if (!this.#isBegun && crc32(value) !== digest)
       reportViolation('a chosen value in memory matches its checksum', { slot });
-    // The last step may call `stop`.
+    // Clear the flag first, because the entry's last step may call `stop`, which finishes any partly applied entry.
     this.#isBegun = false;
     const progress = this.#parts.apply(slot, value);
     this.#isBegun = progress === 'unfinished';
@@ -358,8 +365,8 @@ export class CoreLoop {
     this.#mustFlush = false;
     if (this.#records.length > 0) this.#parts.log.append(this.#records);
     this.#records = [];
-    // A leader's proposals also need answers from the other nodes. The event loop wakes for those, which is soon enough
-    // to learn of this node's own write.
+    // Await the write only if a message or a decision depends on it alone. A leader's proposals also need the peers'
+    // answers, and the wake-up for those is soon enough to notice this node's own write.
     this.#parts.log.flush(this.#held.count > 0 || this.#parts.decidesAlone());
   }
 
@@ -368,11 +375,13 @@ export class CoreLoop {
       this.submit({ kind: 'logRead', to, fromSlot, entries, snapshotSlot });
     if (this.#parts.offersSnapshot(to, fromSlot)) return answer([], this.#parts.snapshotSlot());
     this.#parts.log.readEntries(fromSlot, maxBytes).then(
-      // No entries: after a restart a snapshot may cover slots that the log does not know to be decided.
+      // If there are no entries, offer the snapshot: after a restart it may cover slots that the log does not record as
+      // decided.
       (entries) => answer(entries, entries.length > 0 ? 0 : this.#parts.snapshotSlot()),
       (error: Error) => {
         const newest = this.#parts.snapshotSlot();
-        // The peers may hold the value without knowing that it is chosen, and no other node may be able to tell them.
+        // No snapshot covers the damaged entry. Peers may hold its value without knowing that it is chosen, and this may be
+        // the only node that knows.
         if (error instanceof EntryDamagedError && error.slot > newest) return this.#parts.onEntryDamaged(error);
         // These entries are only in a snapshot.
         answer([], newest);

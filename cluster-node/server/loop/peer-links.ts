@@ -103,14 +103,15 @@ export class PeerLinks {
       },
       onMemberCall: (from, frame) => {
         const call = parseMemberCall(frame);
-        // A node that was away may have to catch up from members that it has never heard of.
+        // Accept log reports from non-members too: a node that was down may have to catch up from members that it does not
+        // know yet.
         if (call !== null && 'log' in call) return check.onReport(from, call.log);
         if (!membership.slots.includes(from)) return;
         if (call === null) void parts.revocations.hear(frame);
         else if ('alerts' in call) parts.onGossip(from, call.alerts);
         else if ('hasLocalReaders' in call) submit({ kind: 'localReaders', member: from, ...call });
         else if ('leaseAges' in call)
-          // In a diverged log, the same slots refer to different renewals.
+          // Use only slots at which both logs agree: in a diverged log, the same slots refer to different renewals.
           parts.onMemberCall(from, { leaseAges: call.leaseAges.filter(([slot]) => check.logs.agreesAt(from, slot)) });
         else parts.onMemberCall(from, call);
       },
@@ -137,7 +138,7 @@ export class PeerLinks {
     };
   }
 
-  /** The recovery that began this generation was not needed after all, and can still be abandoned. */
+  /** True if the lost majority is back and this generation has not served yet, so its recovery can still be abandoned. */
   get isOvertaken(): boolean {
     return this.#former.isBack(performance.now()) && !this.#parts.hasServed();
   }

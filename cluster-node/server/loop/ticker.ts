@@ -1,7 +1,10 @@
 /** Drives the core and the periodic work: five times per heartbeat while there is work, otherwise when the core is due. */
 import { TICKS_PER_HEARTBEAT } from '../../paxos/interface.ts';
 
-/** Deadlines, leases and samples need ticks too, however long the heartbeat is. An idle follower's default round fits. */
+/**
+ * Maximum time between ticks, which deadlines, leases and samples need whatever the heartbeat interval. It is long
+ * enough for an idle follower's default round.
+ */
 const MAX_REST_MS = 110;
 /** Lag is measured only at ticks. After a late tick, this many ticks follow quickly to measure CPU starvation. */
 const TICKS_AFTER_LATE = 10;
@@ -47,7 +50,7 @@ export class Ticker {
     if (wantedMs >= this.#plannedMs || !this.#isRunning) return;
     const passedMs = this.#parts.nowMs() - this.#tickedAtMs;
     if (passedMs + 1 >= this.#plannedMs) return;
-    // A tick that is brought forward is not late for the time that has passed already.
+    // Plan at least the time that has already passed, so that a tick that is brought forward is not measured as late.
     this.#plannedMs = Number.isFinite(this.#plannedMs) ? Math.max(wantedMs, passedMs) : wantedMs;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(this.#tick, Math.max(1, Math.round(this.#plannedMs - passedMs)));

@@ -19,7 +19,8 @@ export class BallotGuard {
 
   /** Why the message must be dropped; null when it is fine. */
   flawOf(message: PeerMessage): string | null {
-    // An acceptor would record the entry's ballot, and after a restart treat it as promised.
+    // Reject an entry whose ballot exceeds the message's: an acceptor would record it, and treat it as promised after a
+    // restart.
     if (message.kind === 'accept' || message.kind === 'promise') {
       const above = message.entries.find((entry) => entry.ballot > message.ballot);
       if (above !== undefined)

@@ -26,7 +26,7 @@ export function diskChecks({
     },
     flawOfLog: (from, syncedUpTo) => {
       const flaw = disks.follow(from, syncedUpTo);
-      // This runs for every batch of writes.
+      // Return early if nothing has changed, because this runs for every batch of writes.
       if (flaw === null && !named.delete(from)) return null;
       if (flaw !== null) named.add(from);
       const text = flaw ?? `${membership.nameOf(from)} is back with its complete log`;

@@ -23,7 +23,7 @@ export class FormerQuorum {
     if (parseGenerationId(clusterId).number + 1 === this.#generation?.number) this.#heardAtMs.set(nodeId, nowMs);
   }
 
-  /** Once a quorum was heard, any one of its nodes may have new writes. So this holds until all of them are silent. */
+  /** True from when a former quorum is heard until all of its nodes are silent, because any one of them may have new writes. */
   isBack(nowMs: number): boolean {
     const quorum = this.#generation?.formerQuorum;
     if (quorum === undefined || this.#heardAtMs.size === 0) return false;

@@ -20,8 +20,8 @@ import {
 } from '../../storage/notes.ts';
 
 /**
- * Minimum time between two writes of the file when only log lengths changed. A sync would compete with the log's, so
- * newer figures go into a copy that is not synced. That outlives the process, though perhaps not the host.
+ * Minimum time between two writes of the file when only log lengths changed. Syncing it would compete with the log's
+ * syncs, so newer lengths go into an unsynced copy, which survives a crash of the process but perhaps not of the host.
  */
 const NOTE_AGAIN_MS = 60_000;
 const COPY_AFTER_MS = 1000;

@@ -37,7 +37,7 @@ export class LeaderSite {
   readonly #patience: LeaderSiteBackoff;
   /** The last announcement of each member, and this node's own. */
   readonly #notes = new Map<MemberSlot, { readonly note: SiteAnnouncement; readonly atMs: number }>();
-  /** The leader that an operator chose. The choice holds until `untilMs`, and then until another node leads. */
+  /** The leader that an operator chose. The choice holds at least until `untilMs`, and after that until another node leads. */
   #chosen: { readonly member: MemberSlot; readonly untilMs: number } | null = null;
   #heldUntilMs = 0;
   #handingOverUntilMs = 0;
@@ -103,7 +103,7 @@ export class LeaderSite {
     this.#round = { atMs: nowMs, decidedUpTo: status.decidedUpTo };
     this.#obstacle = typeof next === 'number' ? undefined : next;
     if (typeof next !== 'number') return;
-    // If the hand-over fails, that is a setback too: it makes writes wait.
+    // Count the site as leading already, so that a failed hand-over, which also delays writes, increases the back-off.
     this.#patience.onLeaderInSite(nowMs);
     this.#handingOverUntilMs = nowMs + HAND_OVER_LASTS * electionTimeoutMs;
     handOver(next);
@@ -148,7 +148,7 @@ export class LeaderSite {
       if (!hears.includes(member) || !this.isInSite(member) || !note?.isFit) return false;
       const hearsAsMany = hears.every((voter) => note.hears.includes(voter));
       const isHeardByAll = notes.every((other) => other.hears.includes(member));
-      // The core would make a slow leader hand over again.
+      // Skip a slow candidate, because the core would make it hand over again.
       const isSlow = notes.some((other) => handOverReason(note.health, other.health) !== null);
       return hearsAsMany && isHeardByAll && !isSlow && decidedUpTo >= this.#round.decidedUpTo;
     });

@@ -26,12 +26,12 @@ export class NodeMembership {
   readonly #removedAtMs = new Map<MemberSlot, number>();
   /** Current addresses by node id. The log has the address with which a node joined. */
   readonly #places = new Map<string, Endpoint>();
-  /** Current client addresses by node id. Only the configuration file is newer than the log. */
+  /** Current client addresses by node id. Only the configuration file can supply a newer address than the log has. */
   readonly #forClients = new Map<string, Pick<MemberAddress, 'clientAddress'>>();
 
   /**
-   * `named` are the addresses from the configuration file, for a node whose own knowledge of the cluster is old. `contacts` are those of them
-   * that are newer than the log's.
+   * `named`: the addresses in the configuration file, used when the node's own knowledge of the cluster is outdated.
+   * `contacts`: those among them that are newer than the addresses in the log.
    */
   constructor(
     configuration: Configuration,

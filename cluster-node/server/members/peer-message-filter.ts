@@ -8,7 +8,7 @@ import type { EventLog } from '../events/event-log.ts';
 import { alarmEvent } from '../events/event-text.ts';
 import { BallotGuard } from './ballot-guard.ts';
 
-/** A node with an absurd ballot sends it with every heartbeat. */
+/** The alarm ends after this long without an invalid message. A node with an absurd ballot sends one with every heartbeat. */
 const QUIET_MS = 10_000;
 /** Largest value in the peer protocol, whatever this node's own clients may send. */
 export const MAX_VALUE_BYTES = MAX_REQUEST_BYTES + 512 * 1024;
@@ -54,10 +54,9 @@ export class PeerMessageFilter {
 }
 
 /**
- * Checks client requests that another node forwards. A decided value that no node can decode would crash every node of
- * the cluster when it is applied, and again at each start. So forwarded requests are decoded before they are proposed.
- * A node's own requests need no check, because it has just encoded them; proposals from a leader were checked there.
- * Why a forwarded request must not be proposed; null when it may be.
+ * Returns why a request that another node forwarded must not be proposed, or null. The request is decoded first,
+ * because a decided value that cannot be decoded would crash every node when it is applied, and again at each start. A
+ * node's own requests need no check, since it has just encoded them, and a leader has already checked its proposals.
  */
 export function validateForward({ request, value }: ForwardMessage): string | null {
   if (value.length > MAX_VALUE_BYTES)

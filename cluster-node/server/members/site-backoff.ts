@@ -1,9 +1,9 @@
 /**
- * How long a node's links and its leader must stay as they are before leadership may go to the preferred site. Each time
- * that the site loses leadership, the time grows. So it soon exceeds the period of any flapping, and the hand-overs end.
+ * How long a node's links and leader must be stable before leadership may move to the preferred site. The wait grows
+ * each time the site loses leadership, so it soon exceeds the period of any flapping, and the hand-overs stop.
  */
 
-/** In election timeouts: at first, and after the first setback. */
+/** The initial wait, and the wait after the site first loses leadership, in election timeouts. */
 const FIRST_WAIT = 10;
 const SECOND_WAIT = 100;
 const GROWTH = 4;

@@ -1,4 +1,4 @@
-/** The address of a connection's other end. An IPv4 address looks the same on a port for IPv6. */
+/** The remote address of a connection. An IPv4-mapped IPv6 address is returned as plain IPv4. */
 export function remoteAddressOf({ remoteAddress }: { readonly remoteAddress?: string | undefined }): string {
   return remoteAddress?.replace(/^::ffff:(?=\d+\.)/, '') ?? 'unknown address';
 }

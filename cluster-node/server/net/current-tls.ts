@@ -68,14 +68,15 @@ export function createTlsServer(
     ca: [texts.ca, ...clientCas().map(asAnchor)],
     cert: withIssuer(texts),
     key: texts.key,
-    // A resumed session has no chain, in which a revoked authority could be found.
+    // Disable session tickets: a resumed session has no certificate chain to check for a revoked CA.
     ...(clientCas().length > 0 && { secureOptions: constants.SSL_OP_NO_TICKET }),
   });
   const allTrusted = () => [texts.ca, ...clientCas()].join('');
   let trusted = allTrusted();
   /** The connections that began after an authority was last withdrawn. null: none was. */
   let since: WeakSet<Socket> | null = null;
-  // A client that connected earlier and chains through another intermediate CA must reconnect.
+  // After a CA is withdrawn, an older connection stays only if a trusted CA signed its certificate directly. Others must
+  // reconnect.
   const isWithdrawn = (socket: tls.TLSSocket) =>
     since !== null &&
     !since.has(Reflect.get(socket, '_parent')) &&
@@ -99,7 +100,7 @@ export function createTlsServer(
   return server;
 }
 
-/** For a certificate without a chain, OpenSSL would find and verify the issuer anew in every handshake. */
+/** Appends the issuer to a certificate without a chain. Otherwise OpenSSL would find and verify the issuer in every handshake. */
 function withIssuer({ cert, ca }: TlsPems): string {
   const [leaf, ...chain] = parseCertificates(cert);
   const issuer =
@@ -110,9 +111,9 @@ function withIssuer({ cert, ca }: TlsPems): string {
 const shownOn = new WeakMap<tls.TLSSocket, readonly X509Certificate[]>();
 
 /**
- * Node gives a client's chain only to the first caller, and makes that call itself at the end of the handshake. It also
- * closes a socket with a bad certificate before it reports that. `keylog` is the only event that has the socket before
- * then.
+ * Saves the client's chain before Node reads it at the end of the handshake: only the first reader gets it, and Node
+ * closes a socket with a bad certificate before reporting it. `keylog` is the only event that exposes the socket early
+ * enough.
  */
 function keepChain(_secret: Buffer, socket: tls.TLSSocket): void {
   socket.prependOnceListener('secure', () => presentedChainOf(socket));

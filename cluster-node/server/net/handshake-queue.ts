@@ -14,7 +14,7 @@ export const HANDSHAKE_BATCH_INTERVAL = { usual: 4, whileAccepting: 64 };
 export const MAX_QUEUED_HANDSHAKES = 512;
 /** A connection that has waited this long shows that the node is overloaded. */
 const OVERLOAD_MS = 250;
-/** The handshakes and first requests of a crowd outlast its time in the queue. */
+/** `isCrowded` stays true this long after an overload, because handshakes and first requests continue after the queue drains. */
 const CROWDED_MS = 5000;
 
 interface HandshakeQueueParts<Connection> {

@@ -86,7 +86,8 @@ function holdInput(socket: Socket, lane: Lane): void {
     };
     return lane.holds(chunk?.length ?? 0, () => later) ? lane.hasRoom : push(chunk);
   };
-  // node:http reads below the stream until the stream gets another listener. It takes a socket over while that is paused.
+  // node:http bypasses the stream until another `data` listener is added. It takes over a socket while the socket is
+  // paused, so add the listener again on each resume.
   const ignore = () => undefined;
   const readAsStream = () => socket.off('data', ignore).on('data', ignore);
   readAsStream().on('resume', readAsStream);

@@ -16,7 +16,7 @@ export class LogRateLimiter {
     this.#now = now;
   }
 
-  /** How many lines were left out before this one; null when this one is to be left out too. */
+  /** Returns the number of lines suppressed before this line, or null if this line must be suppressed too. */
   next(): number | null {
     const now = this.#now();
     if (now - this.#windowStart >= this.#perMs) {

@@ -76,7 +76,7 @@ export async function outboundRequest(url: URL, options: OutboundRequest): Promi
     );
     sent.on('response', resolve).on('error', (error) => reject(outboundErrorOf(error)));
     sent.on('close', () => reject(new OutboundError('closed', 'it closed the connection without a response')));
-    // A refusal may come before the body is sent, and says more than the broken pipe after it.
+    // Ignore errors from sending the body: the server may refuse early, and its response says more than the broken pipe.
     if (options.body) pipeline(watched(options.body, reject), sent).catch(() => undefined);
     else sent.end();
     const response = await promise;

@@ -6,7 +6,7 @@ const LOOPBACK = ['localhost', '127.0.0.0/8', '::1'];
 
 export function shouldUseProxy(url: URL, proxy: ProxySettings): boolean {
   const isLoopback = (one: URL) => LOOPBACK.some((exception) => covers(exception, one));
-  // A proxy on another host would connect to itself.
+  // Never send a loopback URL to a remote proxy, which would connect to its own host.
   if (isLoopback(url) && !isLoopback(new URL(proxy.url))) return false;
   return !proxy.except.some((exception) => covers(exception, url));
 }

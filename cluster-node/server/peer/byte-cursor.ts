@@ -1,7 +1,7 @@
 /** Writing and reading of a frame's bytes, with every bound checked. */
 import { readSafeInteger, SAFE_INTEGER_BYTES, writeSafeInteger } from '../../storage/safe-integer.ts';
 
-/** For the fields that follow a large value, which would otherwise double the buffer. */
+/** Extra room for the fields after a large value. Without it, writing them would double the buffer. */
 const SPARE_BYTES = 64;
 const LARGE_BYTES = 64 * 1024;
 const LARGE_SHARE = 0.75;
@@ -114,7 +114,10 @@ export class ByteReader {
     return value;
   }
 
-  /** A copy, so that a small value does not keep the whole received buffer in memory, unless it is most of that. */
+  /**
+   * Returns a copy, so that a small value does not keep the whole receive buffer alive. A value that fills most of the
+   * buffer is not copied.
+   */
   bytes(allocate = (bytes: number): Uint8Array => Buffer.allocUnsafeSlow(bytes)): Uint8Array {
     const length = this.u32();
     const start = this.#take(length);

@@ -6,7 +6,10 @@ import { FRAME_LENGTH_BYTES, MAX_FRAME_BYTES } from './codec.ts';
 const REUSED_BYTES = 512 * 1024;
 
 export class FrameSplitter {
-  /** At most half is used, because `ByteReader.bytes` does not copy a value that fills most of its memory. */
+  /**
+   * At most half of this buffer is used, so that `ByteReader.bytes` always copies: it does not copy a value that fills
+   * most of a buffer.
+   */
   #memory: Buffer | null = null;
   #chunks: Buffer[] = [];
   #bytes = 0;

@@ -31,8 +31,9 @@ export function checkNodeIdentity(nodeId: string): (host: string, certificate: P
 }
 
 /**
- * The key identifier of the CA in the server's certificate, if the certificate names this node id and another CA signed
- * this node's own. Names do not distinguish the CAs of a cluster. The result is unverified, so it must grant no access.
+ * The key identifier of the CA that signed the server's certificate, if the certificate names `nodeId` and that CA did
+ * not sign this node's certificate. A cluster's CAs cannot be told apart by name. The result is unverified, so it must
+ * grant no access.
  */
 export function foreignCaOf(socket: TLSSocket, nodeId: string, own: PeerTls): string | undefined {
   const { raw, subjectaltname } = socket.getPeerCertificate();

@@ -10,7 +10,7 @@ import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 const LARGE_BYTES = 16 * 1024;
 /** While pages take longer than this, large accepts are dropped. The peer cannot use them before it has caught up. */
 const SLOW_MS = 1000;
-/** Heartbeats may have stopped, because the configuration has changed. */
+/** A page counts as in flight for at most this long, because heartbeats may stop after a configuration change. */
 const FORGOTTEN_MS = 60_000;
 
 export class InFlightPage {

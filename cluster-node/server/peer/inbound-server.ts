@@ -37,9 +37,9 @@ const INTERRUPTION_MS = 1000;
 /** How long those bytes may take to arrive. */
 const BACKLOG_MS = 500;
 const MAX_UNREAD_BYTES = 64 * 1024;
-/** Pings also come with messages, thousands in a second. */
+/** Minimum time between pongs. Pings also accompany messages, so thousands can arrive in a second. */
 const PONG_AGAIN_MS = 200;
-/** An immediate pong would delay the write whose messages follow the ping, on both nodes. */
+/** Pongs wait this long. An immediate pong would delay, on both nodes, the write whose messages follow the ping. */
 const PONG_DELAY_MS = 10;
 const TLS_RECORD_BYTES = 16 * 1024;
 const PONG = encodeFrame({ kind: 'pong' });
@@ -151,7 +151,7 @@ export class InboundServer {
       const nowMs = performance.now();
       if (nowMs - heardAtMs > INTERRUPTION_MS) lateUntilMs = nowMs + BACKLOG_MS;
       heardAtMs = nowMs;
-      // On a slow link, the peer's pings wait behind a large message.
+      // Send a pong while a large message arrives, because on a slow link the peer's pings are stuck behind that message.
       if (member !== 0 && chunk.length >= TLS_RECORD_BYTES) {
         this.#pong(socket);
         this.#options.onArriving?.(member);
@@ -175,7 +175,10 @@ export class InboundServer {
     socket.on('data', onData);
   }
 
-  /** A peer sends its hello only if it accepts this node's certificate. A silent peer runs into the hello timeout. */
+  /**
+   * Refuses the peer, but waits for its hello, which shows that it accepts this node's certificate. The hello timeout
+   * ends the wait.
+   */
   #refuseCertificate(socket: tls.TLSSocket): void {
     const refusal = refusalOfCertificate(String(socket.authorizationError), negotiatedRelease(socket));
     const claimed = peerNodeIds(socket);
@@ -203,7 +206,8 @@ export class InboundServer {
     const { protocolVersion, clusterId } = hello;
     this.#options.onHello?.(frame);
     if (isLaterGeneration(clusterId, frame.clusterId)) {
-      // Our hello tells a former member that it must stand down. Until we have served, it may be the real cluster.
+      // Our hello makes a former member stand down. Withhold it until this generation has served, because the former
+      // members may still be the real cluster.
       if (this.#options.hasServed?.() ?? true) socket.write(encodeFrame(hello));
       throw new Refusal(`${frame.nodeId} belongs to the cluster as it was before it was recovered or restored`);
     }
@@ -251,7 +255,10 @@ export class InboundServer {
   }
 }
 
-/** If this process was stalled, the peer's bytes are still unread. If the peer was too, it needs time to send. */
+/**
+ * Waits once more before closing: if this process was stalled, the peer's bytes are still unread, and a stalled peer
+ * needs time to send.
+ */
 function endIfSilent(socket: Socket): void {
   const { bytesRead } = socket;
   setTimeout(() => socket.bytesRead === bytesRead && socket.destroy(), LAST_CHANCE_MS).unref();

@@ -81,12 +81,12 @@ export class OutboundLink {
   #isAtBefore = false;
   #isClosed = false;
   #dueFlush: NodeJS.Immediate | undefined;
-  /** The peer answers pings sparingly, so it can be sent many. */
+  /** True if the peer rate-limits its pongs, so this node may send it many pings. */
   #takesPings = false;
   #pings: NodeJS.Timeout | undefined;
   #pingedAtMs = 0;
   #isPingDue = false;
-  /** Counted in pings, so that a stall of this process is not the peer's silence. */
+  /** The peer's silence, counted in ping intervals, so that a stall of this process does not add to it. */
   #silentMs = 0;
   #failures = 0;
   #failedLookups = 0;
@@ -196,7 +196,7 @@ export class OutboundLink {
       guard.refresh();
     };
     socket.on('connect', onStep);
-    // Node's own listener discards a certificate that it refuses.
+    // Read the certificate before Node's own listener runs, because that listener discards a certificate that it refuses.
     socket.prependOnceListener('secure', () => {
       this.foreignCa = foreignCaOf(socket, peer.nodeId, keys);
     });
@@ -267,7 +267,7 @@ export class OutboundLink {
       this.#tellFlaw('largePackets', 'the TLS handshake gets no response, although small packets pass');
   }
 
-  /** One lookup may time out only because this process was stalled. */
+  /** Reports only from the second failed lookup on, because a single timeout may be caused by a stall of this process. */
   #noteLookup(error: SystemError | null): void {
     if (this.#isClosed) return;
     if (this.#failedLookups > 0) this.#options.onUnresolved?.(error);

@@ -6,8 +6,8 @@ import type { RequestId } from '../../shared/contract/cluster/peer.ts';
 
 export const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
 /**
- * A frame with a very large request would fill the queue alone, and be dropped for the next frame every time. So it does
- * not count, and only one such frame waits.
+ * A frame this large does not count towards the limit, or it would fill the queue and be dropped whenever another frame
+ * arrives. Only one such frame is queued.
  */
 const HUGE_BYTES = MAX_QUEUED_BYTES / 2;
 

@@ -1,6 +1,6 @@
 /**
- * Determines which log entries, snapshots and frames a peer knows. Nodes agree on that in the TLS handshake (ALPN),
- * which nodes of the first release ignore; they would refuse a longer hello.
+ * Determines which log entries, snapshots and frames a peer supports. Nodes negotiate this through ALPN in the TLS
+ * handshake, because nodes of the first release ignore ALPN but would refuse a longer hello.
  */
 import type { TLSSocket } from 'node:tls';
 import type { PeerRelease } from '../../shared/contract/cluster/peer-release.ts';

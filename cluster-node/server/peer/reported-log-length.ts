@@ -27,7 +27,7 @@ export class ReportedLogLength {
     this.#reported = this.#log.foundUpTo;
   }
 
-  /** The length to send ahead of the next messages, which may rest on the newest vote. null: it was sent already. */
+  /** The length to send before the next messages, which may depend on the newest vote. null: it was already sent. */
   news(): number | null {
     const { votedUpTo } = this.#log;
     return votedUpTo === this.#reported ? null : (this.#reported = votedUpTo);

@@ -7,7 +7,7 @@ import { connect } from 'node:net';
 
 const PROBES = 4;
 const TIMEOUT_MS = 1000;
-/** TCP resends a lost packet after 200 ms at the earliest. */
+/** Probes whose durations differ by less than this lost no packet, because TCP waits at least 200 ms to retransmit. */
 const ALIKE_MS = 150;
 
 /** True if the peer answered several empty connections, and none of them lost a packet. */

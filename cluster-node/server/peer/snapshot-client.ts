@@ -16,7 +16,7 @@ const SILENCE_MS = 10_000;
 /** If a peer stays below this rate, the others are tried first. */
 const LEAST_BYTES_PER_MS = 64;
 const PATIENCE_MS = 15_000;
-/** A faster peer may have come back by then. */
+/** A slow transfer from the last available peer is abandoned after this long, because a faster peer may be back by then. */
 const LAST_RESORT_MS = 300_000;
 const TLS_RECORD_BYTES = 16 * 1024;
 

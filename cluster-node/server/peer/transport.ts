@@ -30,7 +30,7 @@ const REFUSAL_LINES = { atMost: 20, perMs: 10_000 };
 /** Nodes of the cluster that this one has not learned of yet. */
 const MAX_STRANGERS = 8;
 
-/** A refused peer tries again every second. */
+/** How long a refused peer's acceptance of this node's certificate is remembered. Such a peer retries every second. */
 const ACCEPTED_FOR_MS = 5000;
 
 export interface PeerTransportOptions {
@@ -120,7 +120,8 @@ export class PeerTransport {
         if (message.kind === 'stateDigest') options.onDigest(from, message);
         else if (message.kind === 'memberCall') options.onMemberCall(from, message);
         else if (message.kind === 'forward' && isLate)
-          // The request's client may have left and written a newer value since. If it still waits, its node resends.
+          // Refuse a delayed request: its client may have left and written a newer value since. If the client still waits,
+          // its node resends it.
           this.send(from, { kind: 'forwardRefused', request: message.request, reason: 'busy' });
         else options.onMessage(from, message);
       },
@@ -165,7 +166,8 @@ export class PeerTransport {
       if (totals && link?.isUp === false) totals.sendFailures += 1;
       return;
     }
-    // The member has lost records. New entries would make its log appear complete after its next start.
+    // Send no Paxos messages to a member that has lost records: new entries would make its log look complete at its next
+    // start.
     if (this.#forgetful.has(to) && message.kind !== 'memberCall') return;
     const isEssential = message.kind !== 'heartbeat' && message.kind !== 'heartbeatReply';
     const frame = this.#frameOf(message);
@@ -214,7 +216,7 @@ export class PeerTransport {
     await this.#server.close();
   }
 
-  /** Only a member is believed: the key of a node that was removed long ago must not stop the cluster. */
+  /** Only a member may report a later generation. Otherwise the key of a node removed long ago could stop the cluster. */
   #onHello(hello: HelloFrame): void {
     const { clusterId, nodeId } = hello;
     if (isLaterGeneration(this.#hello.clusterId, clusterId)) this.#options.onFormer?.(hello);

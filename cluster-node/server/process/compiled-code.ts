@@ -1,6 +1,6 @@
 /**
- * Keeps what V8 has compiled for a node's next start. The shipped file has the program in a comment, which V8 only
- * skips, and this loader after it. The kept code is an aid only: if anything is wrong with it, the program is compiled.
+ * Caches V8's compiled code for a node's next start. The shipped file holds the program inside a comment, which V8
+ * skips, followed by this loader. If anything is wrong with the cache, the program is compiled from source.
  */
 import { closeSync, constants, fstatSync, openSync, readFileSync } from 'node:fs';
 import { rename, rm, writeFile } from 'node:fs/promises';
@@ -13,7 +13,7 @@ import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 const CRC_BYTES = 4;
 const WRITABLE_BY_OTHERS = 0o022;
 
-/** Loader and program each have a copy of this module. */
+/** Stored on `globalThis`, because the loader and the program each have their own copy of this module. */
 const shared = globalThis as { synodKeepCompiled?: (() => Promise<void>) | undefined };
 
 /** Saves what has been compiled so far, once. Call it before a flag of V8 changes, or the next start rejects it. */

@@ -72,7 +72,7 @@ export class MemoryReleaser {
       if (isCalm && nowMs < this.#savesUntilMs) return false;
       this.#savesUntilMs = null;
       if (isCalm) this.#ownBytes = ownBytes;
-      // The collection of a large heap looks like work itself, and must not repeat at once.
+      // Back off, because collecting a large heap itself makes the node look busy, and must not be repeated at once.
       else this.#restsUntilMs = nowMs + REST_MS;
       this.#process.setSaving(false);
     }

@@ -8,9 +8,9 @@ const EXTENSION_USEC = 30_000_000;
 /** Notifications in each watchdog interval, so two may be lost or late. */
 const BEATS_PER_WATCHDOG = 3;
 /**
- * systemd drops a message whose sender has ended, and before 246, which brought --no-block, systemd-notify does not wait.
- * Debian's SELinux policy keeps it from sending at all, which is logged once. In both cases logger(1) sends a copy and
- * stays. The line breaks in its tag set the assignments apart from syslog's header.
+ * systemd drops a message whose sender has exited, and before version 246 (which added --no-block) systemd-notify exits
+ * without waiting. Debian's SELinux policy blocks systemd-notify entirely, which is logged once. In both cases
+ * logger(1) sends a copy and stays alive. The line breaks in its tag separate the assignments from the syslog header.
  */
 const PASS_ON = `case $(systemd-notify --help) in *--no-block*) is_old= ;; *) is_old=yes ;; esac
 while IFS='\t' read -r first second; do
@@ -81,7 +81,8 @@ export function systemdManager(
     alive: (nowMs) => {
       if (beatMs === null || nowMs - aliveAtMs < beatMs) return;
       aliveAtMs = nowMs;
-      // systemd before 246 may miss a message whose sender has ended by then, and would wait for this one until it kills the node.
+      // Repeat READY=1: systemd before 246 may miss a message whose sender has exited, and would then time out and kill the
+      // node.
       if (isReady) send('WATCHDOG=1', 'READY=1');
       else send('WATCHDOG=1');
     },

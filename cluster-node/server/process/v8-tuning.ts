@@ -34,8 +34,8 @@ const SKIPPED_PASSES = [
  */
 const RARE_FULL_COLLECTIONS = '--heap-growing-percent=300';
 /**
- * Frees the buffers of past requests after 16 MiB instead of 64. The C library keeps as much as they ever took. Set at
- * run time, this leaves the size of the young generation as it is.
+ * Frees the buffers of finished requests after 16 MiB instead of 64 MiB, because the C library keeps their peak memory.
+ * Setting this flag at run time does not change the size of the young generation.
  */
 const EARLY_FREEING = '--scavenger-max-new-space-capacity-mb=4';
 /** Once a flag changes, V8 rejects Node's precompiled code. This delay lets the log's thread load first. */

@@ -18,7 +18,7 @@ import { parseCertificates, CurrentTls, type TlsPems } from '../net/current-tls.
 
 /** The files are replaced one by one, so for a moment a key does not match its certificate. */
 const FAILED_POLLS_TOLERATED = 2;
-/** File times are coarse, so a file this young may change again without showing it. */
+/** File timestamps are coarse, so a file modified this recently may change again without its timestamp changing. */
 const YOUNG_MS = 3000;
 
 export interface PemFile {
@@ -109,7 +109,7 @@ export class NodeCertificates {
       this.#identity = identity;
       onUsable(isNew);
     } catch (error) {
-      // A lack of descriptors says nothing about the files.
+      // Running out of file descriptors does not mean that the files are unusable.
       const { code } = ((error as Error).cause ?? {}) as NodeJS.ErrnoException;
       if (code === 'EMFILE' || code === 'ENFILE') return;
       if (++this.#failedPolls > FAILED_POLLS_TOLERATED) onUnusable((error as Error).message);
@@ -119,7 +119,7 @@ export class NodeCertificates {
   #use(found: Found): void {
     const texts = checked(this.#files, found);
     const { ca, cert } = this.#files.peer;
-    // The node would refuse its peers, or they would refuse it.
+    // If no trusted CA has signed the node's own certificate, the node would refuse its peers, or they would refuse it.
     if (!isSignedByOne(texts.peer)) throw new CertificateError(`no CA in ${ca.where} has signed ${cert.where}`);
     this.#texts = found;
     this.#loaded = describe(texts, trustTextIn(this.#files, found));

@@ -86,9 +86,9 @@ async function maySkipRebuild({ loaded, storage, store, logNotes }: RecoveryPart
   const [snapshotSlot = 0] = await store.slots();
   const replayBytes = logCostBytes(decidedUpTo - snapshotSlot, storage.bytesBetween(snapshotSlot + 1, decidedUpTo));
   if (snapshotSlot > decidedUpTo || ((await store.newestBytes()) ?? 0) + replayBytes < FETCH_COST_BYTES) return false;
-  // A log that is known to differ may be the only copy of acknowledged writes.
+  // Keep a log that is known to have diverged: it may hold the only copy of acknowledged writes.
   if ((await logNotes.readOddAt()) !== null || (await logNotes.readDiffering()).size > 0) return false;
-  // The running node resumes an interrupted transfer.
+  // Do not fetch now if a transfer was interrupted: the node resumes that transfer once it is running.
   return (await store.begunSlot()) === 0 && (await readQuarantine(loaded.dataDir))?.isOver !== false;
 }
 
@@ -136,7 +136,7 @@ async function rebuild(
     return withPreallocatedSlabs(() => replay(storage, state, { checksums, onSlot }));
   };
   const { configuration, fromSlot: configurationFrom } = await execute().catch(async (error: unknown) => {
-    // Damaged entries below a snapshot matter only when the snapshot is gone.
+    // Replay reaches a damaged entry only if the snapshot that covered it is gone, so fetch a snapshot from a peer.
     if (!(error instanceof EntryDamagedError)) throw error;
     state = await fetchState(error.slot, `the snapshot that covered a damaged entry is missing: ${error.message}`);
     return execute();
@@ -169,7 +169,7 @@ async function replay(
 ): Promise<{ configuration: Configuration; fromSlot: Slot }> {
   let current = configuration;
   let fromSlot = machine.appliedUpTo + 1;
-  // New buffers would cost page faults and full collections. The machine copies what it keeps.
+  // Reuse one buffer, to avoid page faults and full collections. This is safe because the machine copies what it keeps.
   const memory = Buffer.allocUnsafeSlow(REPLAY_BYTES);
   while (machine.appliedUpTo < storage.recovered.decidedUpTo) {
     onSlot(machine.appliedUpTo);

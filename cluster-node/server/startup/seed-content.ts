@@ -19,7 +19,7 @@ export async function machineOfSeed(path: string, revisionBump: number, work = {
 /** Changes the machine that a seed holds into the one that a new generation begins with. */
 export function prepareSeedMachine(machine: KeyValueMachine, revisionBump: number): KeyValueMachine {
   if (revisionBump > 0) machine.raiseRevision(revisionBump);
-  // Alarms, addresses and the keys that sign tokens belong to the members of the old cluster.
+  // Drop the alarms, addresses and token-signing keys, which belong to the members of the old cluster.
   const admin = machine.admin.content();
   if (admin !== null) machine.admin.restore({ auth: { ...admin.auth, signers: [] }, alarms: [], places: [] });
   return machine;

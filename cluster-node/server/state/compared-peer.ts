@@ -25,7 +25,7 @@ export class ComparedPeer {
   contradictsAt: Slot | null = null;
   /** The peer's latest report since it last connected or was silent. */
   report: LogChecksumReport | null = null;
-  /** Set for every message; `tick` turns it into a time, which keeps the clock off that path. */
+  /** Set on every message. `tick` converts it into a time, so that handling a message needs no clock read. */
   wasHeard = false;
   heardAtMs: number;
   reportedAtMs = Number.NEGATIVE_INFINITY;
@@ -67,11 +67,12 @@ export class ComparedPeer {
     this.#forgetAgreement();
     this.isPresent = true;
     this.heardAtMs = nowMs;
-    // The peer may have rebuilt its state, and can show that only after it has caught up.
+    // Forget the divergence of a peer on an earlier release: it may have rebuilt its state, but can show that only after
+    // catching up.
     if (isEarlier) this.forgetDifference();
   }
 
-  /** During a silence of an election timeout, the peer may have gone on under another leader. */
+  /** Forgets the agreement with a peer that was silent for an election timeout, because it may have followed another leader. */
   tick(nowMs: number, electionTimeoutMs: number): void {
     if (this.wasHeard) this.heardAtMs = nowMs;
     this.wasHeard = false;

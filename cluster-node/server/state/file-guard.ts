@@ -39,7 +39,7 @@ export class DataFileGuard {
   readonly #parts: DataFileGuardParts;
   /** null: nothing is known to be lost. */
   #loss: Loss | null = null;
-  /** Where the new log begins. It is kept when the snapshot fails, or each attempt would take another segment. */
+  /** The first segment of the new log. It is kept if the snapshot fails, so that retries do not each start another segment. */
   #newSegment: number | null = null;
   #writtenUpTo = 0;
   #checking: Promise<boolean> | null = null;

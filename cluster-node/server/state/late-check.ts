@@ -30,7 +30,7 @@ export async function runDeferredLogCheck(snapshotSlot: Slot, parts: DeferredLog
     logger.error({ err: snapshot }, 'the newest snapshot is damaged; writing another');
     snapshots.renew();
   } else if (damages.length > 0) {
-    // These segments can no longer stand in for the snapshot, so a second snapshot takes their place.
+    // The damaged segments are no longer a fallback if the snapshot is lost, so write a second snapshot instead.
     snapshots.renew();
     if (snapshot !== null) await storage.trimBelow(snapshotSlot, 0);
   }

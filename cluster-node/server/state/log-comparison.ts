@@ -28,7 +28,7 @@ import { ComparedPeer } from './compared-peer.ts';
  */
 export type LogAgreement = 'agreed' | 'unconfirmed' | 'inDoubt' | 'split' | 'odd';
 
-/** The other nodes take a side within a round trip, if they are there. */
+/** How long `inDoubt` lasts before it becomes `split`. Reachable nodes take a side within one round trip. */
 const DOUBT_MS = 3000;
 const FORGET_STRANGER_MS = 60_000;
 
@@ -100,7 +100,7 @@ export class LogComparison {
     this.#report(peer, true);
   }
 
-  /** A slowly arriving message does not count as silence, or it would be refused each time that it is sent. */
+  /** Counts a message that is still arriving as activity. Otherwise a slow message would be refused every time it is sent. */
   onArriving(from: MemberSlot): void {
     const peer = this.#peers.get(from);
     if (peer !== undefined) peer.wasHeard = true;
@@ -113,12 +113,16 @@ export class LogComparison {
     peer.wasHeard = true;
     if (peer.differs || this.isApart) return false;
     if (message.kind === 'catchUpEntries') return peer.isCompared && this.#isOnLeadersSide(peer);
-    // A slot of another log says nothing about this one. The origin repeats the read.
+    // Take a read slot only from a compared peer, because a slot of a diverged log is meaningless here. The origin retries
+    // the read.
     if (message.kind === 'readIndexReply') return peer.isCompared || message.readSlot === null;
     return peer.isCompared || !('entries' in message) || (message.kind === 'accept' && message.entries.length === 0);
   }
 
-  /** A peer's log may match all of this node's log, and then diverge from the leader's. */
+  /**
+   * Whether the peer's log follows the leader's. It may match all of this node's log and still diverge from the
+   * leader's later.
+   */
   #isOnLeadersSide(peer: ComparedPeer): boolean {
     const ballot = this.#ballot;
     return ballot === 0 || peer.isEarlier || peer.member === ballotMemberSlot(ballot) || peer.servesUnder(ballot);
@@ -154,7 +158,7 @@ export class LogComparison {
     for (const peer of reached) this.#report(peer, !peer.isCompared);
   }
 
-  /** A new leader may have been elected without the writes that this node has. */
+  /** Confirms the log again under a new leader, which may have been elected without the writes that this node has. */
   follow(ballot: Ballot): void {
     if (ballot === this.#ballot) return;
     this.#ballot = ballot;

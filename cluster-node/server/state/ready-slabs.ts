@@ -15,7 +15,8 @@ export async function withPreallocatedSlabs<T>(build: () => Promise<T>): Promise
   const take = () => {
     const slab = ready.pop();
     if (slab !== undefined) ahead -= 1;
-    // Unused slabs are wasted work, which would slow a small state. After a failure, slabs are allocated on demand.
+    // Prepare no more slabs than were taken so far, because unused slabs would slow building a small state. After a
+    // failure, slabs are allocated on demand.
     for (; ahead < Math.min(taken, SLABS_AHEAD); ahead++)
       touchedSlab().then(
         (touched) => ready.push(touched),

@@ -156,7 +156,10 @@ export class ReplicaCheck {
     onChange();
   }
 
-  /** A recovery reads stopped nodes, and must not combine these logs. So a member stays noted until it is seen to agree. */
+  /**
+   * Records the members whose logs differ, until they are seen to agree. A recovery reads stopped nodes, and must not
+   * combine such logs.
+   */
   #noteDiffering(): void {
     const { logs } = this;
     const { checksums, logNotes } = this.#parts;
@@ -188,7 +191,7 @@ export class ReplicaCheck {
       case 'agreesAgain':
         return alarms.clear({ kind: 'stateDiffers', memberSlot: finding.member, text });
       case 'selfIsOdd':
-        // Building the state again may replace the log by a peer's snapshot.
+        // Confirm the log first, because rebuilding the state may replace the log with a peer's snapshot.
         this.logs.confirmAgain();
         this.#diverged = text;
         return this.#onChange();

@@ -5,7 +5,7 @@ import type { Storage } from '../../storage/storage.ts';
 
 const RETAINED = { slots: 8192, bytes: 128 * 1024 * 1024 };
 
-/** Never more than the snapshot rule allows between two snapshots. */
+/** The number of slots to keep. It never exceeds the snapshot rule's maximum between two snapshots. */
 export function retainedSlots(
   log: Pick<Storage, 'firstSlot' | 'bytesBetween'>,
   snapshotSlot: Slot,

@@ -88,7 +88,7 @@ export class SnapshotRequests {
     });
     if (!isTransfer) return;
     this.#activeAtMs.set(member, nowMs());
-    // The leader must not take the member's next request for another catch-up.
+    // Tell the leader, so that it does not treat the member's next request as the start of a new catch-up.
     this.#reportToLeader(member, state.machine.appliedUpTo + 1);
   }
 
@@ -152,7 +152,7 @@ export class SnapshotRequests {
     return supportsFeature(this.#parts.links.releaseOf(member), 'requestedSnapshots');
   }
 
-  /** A scheduled snapshot may follow the one that is being written, and would be paced by the load again. */
+  /** Calls `hurry` repeatedly, because a scheduled snapshot may follow the current one and would be paced again. */
   async #finishWriting(deadlineMs: number): Promise<void> {
     const { snapshots, nowMs, sleep } = this.#parts;
     while (snapshots.isWriting && nowMs() < deadlineMs) {

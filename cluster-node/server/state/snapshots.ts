@@ -163,7 +163,10 @@ export class SnapshotManager {
     this.#hurry.abort();
   }
 
-  /** Peers may lack an unscheduled snapshot. Without a comparison, this node could spread damaged memory unnoticed. */
+  /**
+   * Whether this is an unscheduled snapshot that has not been compared yet. Peers may have no snapshot at that slot,
+   * and sharing it unchecked could spread memory corruption.
+   */
   #isUncompared(slot: Slot): boolean {
     return slot === this.#unscheduled?.slot && slot > this.#parts.audit.agreedContentUpTo;
   }
@@ -200,7 +203,7 @@ export class SnapshotManager {
   /** Makes `retry` write a snapshot as soon as a slot after the newest snapshot is applied. */
   renew(): void {
     this.#retryAtMs = 0;
-    // The newest snapshot may be damaged, and then an older snapshot needs the log.
+    // Do not trim the log yet: the newest snapshot may be damaged, and falling back to an older one needs the log.
     this.#trimSlot = 0;
   }
 

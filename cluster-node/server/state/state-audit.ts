@@ -72,7 +72,7 @@ export class StateAudit {
     return digest === undefined ? null : { slot: this.#ownUpTo, digest };
   }
 
-  /** null: the slot is less useful than all that are remembered. */
+  /** Finds or creates the slot's comparison. null: the table is full, and this slot is less useful than all slots in it. */
   #comparison({ slot }: StateDigest): Comparison | null {
     const bySlot = this.#comparisons;
     const known = bySlot.get(slot);

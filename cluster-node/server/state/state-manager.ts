@@ -48,7 +48,8 @@ export class StateManager {
     if (slot !== appliedUpTo + 1) reportViolation('each slot is applied once, in order', { slot, appliedUpTo });
     const applied = this.#machine.isSettled ? this.#machine.begin(slot, value) : this.#machine.goOn();
     if (applied === 'unfinished') return applied;
-    // The alarm is raised when no peer gives a snapshot. A peer whose log reaches back far enough also solves the problem.
+    // Clear the alarm that no peer could supply a snapshot: receiving the entries from a peer's log also solves the
+    // problem.
     alarms.clear({
       kind: 'fetchFailed',
       text: 'the missing entries were received from a peer, so no snapshot is needed',
@@ -69,7 +70,8 @@ export class StateManager {
   #isSnapshotWanted(): boolean {
     const machine = this.#machine;
     if (!machine.isSnapshotDue && !machine.isExtraSnapshotDue) return machine.appliedUpTo === this.#requestedSlot;
-    // If members run earlier releases, an intermediate snapshot would trim the log past all that they can supply.
+    // Skip intermediate snapshots while a member runs an earlier release: they would trim the log past all that such a
+    // member can supply.
     return machine.isSnapshotScheduled || !this.#parts.hasOlderMember();
   }
 
@@ -92,7 +94,7 @@ export class StateManager {
   /** Switches to the state prepared for this slot, unless the machine is further already. */
   install(slot: Slot): void {
     const state = this.#prepared.get(slot);
-    // A later state may already be waiting when a slow disk delayed both.
+    // Drop only the states up to this slot. After a delay on a slow disk, a later state may already be waiting.
     for (const passed of this.#prepared.keys()) if (passed <= slot) this.#prepared.delete(passed);
     if (slot <= this.#machine.appliedUpTo) return;
     if (state === undefined) return reportViolation('a snapshot is loaded before it is installed', { slot });

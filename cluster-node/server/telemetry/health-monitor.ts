@@ -8,7 +8,10 @@ import type { NodeHealth } from '../../shared/contract/cluster/peer.ts';
 /** Weights of a new measurement: the disk's figure averages about ten writes, the event loop's about a hundred ticks (a second). */
 const SYNC_WEIGHT = 0.1;
 const LAG_WEIGHT = 0.01;
-/** Decay of the disk's figure at each tick without a write: to a hundredth in the twenty heartbeats after which a leader hands over. */
+/**
+ * Decay of the disk's delay per tick without a write. The delay falls to 1% within the twenty heartbeats after which a
+ * slow leader hands over.
+ */
 const REST_WEIGHT = 0.05;
 /**
  * Limits how much a single write can raise the average over writes: it counts as at most this many times the average,

@@ -19,7 +19,7 @@ const OWN_HEAP_BYTES = 64 * MIB;
 const ENOUGH_RATIO = 0.93;
 /** What the host can spare changes every second. Far below the quota, a change of less than this share is not reported. */
 const STEADY_RATIO = 0.15;
-/** Keys that take less of the heap than this say too little about the size at which it will be full. */
+/** If keys take less than this share of the heap, they are too few to predict the size at which the heap will be full. */
 const TELLING_RATIO = 0.01;
 const READ_LIMITS_MS = 1000;
 

@@ -1,7 +1,7 @@
 /** Tells whether the node's own disk is slow, for alerts that are sent with no console open. */
 import { SLOW_SYNC_MS } from '../../shared/contract/common/conditions.ts';
 
-/** Only syncs in a row that take this long together count, and at least two of them. */
+/** The disk counts as slow only after at least two consecutive slow syncs that together take this long. */
 const SLOW_FOR_MS = 3000;
 /** After this long without a sync, the speed of the disk is unknown. */
 const IDLE_MS = 15_000;

@@ -45,7 +45,7 @@ export class ScratchClient {
   call(headers: Buffer, request: Uint8Array, { staysOpen = false } = {}): Promise<void> {
     const streamId = (this.#streamId += 2);
     const call = Promise.withResolvers<void>();
-    // etcd's client measures the connection with pings.
+    // Send pings as etcd's client does, which uses them to measure the connection.
     if (this.#calls.size === 0) this.#queue({ type: frameType.ping, flags: 0, streamId: 0, payload: PING });
     this.#calls.set(streamId, call);
     this.#queue({ type: frameType.headers, flags: frameFlag.endHeaders, streamId, payload: headers });

@@ -21,7 +21,7 @@ import { FrameSplitter } from '../peer/frame-splitter.ts';
 import { NodeMeters } from '../telemetry/sample.ts';
 
 const TIMING = { heartbeatMs: 50, electionTimeoutMs: 300 };
-/** V8 compiles for the kinds of numbers that it has seen. Real times are fractions, and real boot IDs are large. */
+/** V8 specializes code for the kinds of numbers it has seen, so use fractional times and a large boot ID, as a real node does. */
 const TICK_MS = 25.1;
 const BOOT = 2 ** 47;
 

@@ -96,7 +96,8 @@ export class AlertTable {
     this.#seen = new Set(found.keys());
     for (const alert of this.#alerts.values()) {
       if (alert.endedAtUnixMs !== null) continue;
-      // An alert outlasts its problem for a while. A silence that expires in that time still covers the alert.
+      // Receivers are added only while the problem is seen. An alert stays open for a while after that, and a silence that
+      // expires in that time must not cause a notification.
       const audience = found.has(alert.key) && !isSilenced(alert, input.silences) ? input.receivers : alert.audience;
       const endedAtUnixMs = found.has(alert.key) ? null : this.#endOf(alert, input);
       this.#alerts.set(alert.key, { ...alert, audience: [...audience], endedAtUnixMs });
@@ -115,7 +116,10 @@ export class AlertTable {
     this.#alerts.set(alert.key, { ...alert, audience, endedAtUnixMs: toUnixMs });
   }
 
-  /** Ends an outage that this node opened while it was cut off. `ledSinceUnixMs`: since when a peer has seen clients served. */
+  /**
+   * Ends the outage alerts that this node opened while it was cut off. A peer has seen clients being served since
+   * `ledSinceUnixMs`.
+   */
   retractOutage(self: number, ledSinceUnixMs: number, now: ClockTimes): void {
     this.#recurrences.retractOutages(now.nowMs - (now.unixMs - ledSinceUnixMs));
     for (const alert of this.#alerts.values()) {
@@ -148,9 +152,9 @@ export class AlertTable {
       const wasWorse =
         (!isOutage(trouble) || trouble.condition === 'noLeader') &&
         conditionNames.indexOf(known.finding ?? known.condition) < conditionNames.indexOf(trouble.condition);
-      // A node that has just returned sees only the end of an outage.
+      // A node that has just returned sees only the end of an outage, so it keeps the alert's text.
       const isNewcomer = isOutage(trouble) && !this.#outage.isSettled;
-      // A node that keeps crashing is also silent after each crash.
+      // A crashing node is also silent after each crash, so the alert keeps the text about crashes.
       const keepsWords =
         trouble.condition !== 'nodeCrashing' && (wasWorse || isNewcomer || known.finding === 'nodeCrashing');
       // Receivers identify an alert by the kind of its condition, so the condition is kept.
@@ -236,7 +240,7 @@ export class AlertTable {
       this.#sighted.set(alert.key, timesOf(now));
       return null;
     }
-    // Keeping an outage's alert open would hide the next outage.
+    // Relapses do not prolong an outage's alert, because an open alert would hide the next outage.
     const relapses = isOutage(alertConditionOf(alert)) || alert.recurredAtUnixMs !== undefined ? 0 : alert.relapses;
     const quietMs = Math.max(afterMs, Math.min(afterMs * 3 ** relapses, MAX_QUIET_MS));
     return now.nowMs - sighted.nowMs >= quietMs

@@ -10,7 +10,10 @@ import { incidentKindOf } from '../../shared/judgement/health-problem.ts';
 const deliveredSchema = z.object({
   round: z.number().int(),
   of: z.enum(['beginning', 'end']),
-  /** The later record wins a merge. Its time exceeds the replaced record's time, even if clocks disagree. */
+  /**
+   * In a merge, the record with the later time wins. A new record always gets a later time than the record that it
+   * replaces, even if clocks disagree.
+   */
   atUnixMs: z.number(),
 });
 
@@ -22,7 +25,7 @@ export const alertSchema = z.object({
   /** Grows while any node sees the problem. Unlike a time, this needs no clocks that agree. */
   sightings: z.number().int(),
   condition: z.enum(conditionNames.filter((name) => healthConditions[name].incident !== undefined)),
-  /** The condition that was detected. It differs from `condition` if earlier releases do not know it. */
+  /** The detected condition. `condition` holds a substitute if earlier releases do not know the detected one. */
   finding: z.enum(conditionNames).optional().catch(undefined),
   /** The main finding behind an outage. */
   cause: z.enum(conditionNames).optional().catch(undefined),
@@ -56,7 +59,7 @@ export function deliveryStateFor({ told }: Alert, receiver: string): Alert['told
   return Object.hasOwn(told, receiver) ? told[receiver] : undefined;
 }
 
-/** The order of the arguments affects only the texts of the result. */
+/** Merges two nodes' copies of an alert. Swapping the arguments can change only the texts of the result. */
 export function mergeAlerts(one: Alert, other: Alert): Alert {
   const told = { ...one.told };
   for (const [receiver, theirs] of Object.entries(other.told))

@@ -53,7 +53,7 @@ export class Alerter {
   >();
   #settings: AlertSettings = { receivers: [], silences: [] };
   #revision = 0;
-  /** When each node was last in maintenance. Its silence lasts until the reports from that time no longer count. */
+  /** When each node was last in maintenance. Its alerts stay silenced until the reports from that time have expired. */
   readonly #inMaintenanceAtMs = new Map<string, number>();
   #couriers: readonly AlertDispatcher[] = [];
   #now: ClockTimes = { nowMs: 0, unixMs: 0 };
@@ -82,7 +82,7 @@ export class Alerter {
     const { report, alerts } = tryParseJson(gossipSchema, gossip) ?? {};
     if (report === undefined || alerts === undefined || this.#checkedAtMs === null) return;
     this.#heard.set(from, { report, atMs: this.#now.nowMs, way });
-    // Earlier releases report this whenever they have a leader, even a leader that commits nothing.
+    // Earlier releases report `ledForMs` above 0 whenever they have a leader, even a leader that commits nothing.
     if (report.ledForMs > 0 && !this.#isOutUnderLeader)
       this.#board.retractOutage(this.#options.self, this.#now.unixMs - report.ledForMs, this.#now);
     this.#board.merge(alerts, this.#now);

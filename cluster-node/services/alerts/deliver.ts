@@ -94,7 +94,7 @@ async function call(receiver: HttpReceiver, delivery: AlertDelivery, signal: Abo
   };
   const status = await statusOf(url, { ...channel, method: body ? 'POST' : 'GET', headers, body: body && [body] });
   if (status >= 200 && status < 300) return null;
-  // Without a tunnel, a proxy's own refusal looks like the receiver's.
+  // Plain HTTP is not tunnelled, so the status may come from the proxy or from the receiver.
   if (proxy && url.protocol === 'http:' && shouldUseProxy(url, proxy) && (status === 403 || status >= 500))
     return sendFailure('proxyRefused', `it or the proxy ${proxy.url} responded with HTTP status ${status}`);
   return sendFailure(causeOf(status, receiver), `it responded with HTTP status ${status}`);
@@ -107,14 +107,14 @@ function contentFor(receiver: HttpReceiver, url: URL, { items, sender }: AlertDe
     return { url, json: alertmanagerBody(items, sender, Date.now()) };
   }
   const byAddress = detectWebhookFormat(url);
-  // Otherwise Discord also confirms a message that it has not saved.
+  // Without `wait`, Discord reports success even for a message that it has not saved.
   if (byAddress === 'discord') url.searchParams.set('wait', 'true');
   return { url, json: webhookFormatters[receiver.format ?? byAddress](items, sender, receiver.name) };
 }
 
 async function statusOf(url: URL, request: OutboundRequest): Promise<number> {
   for (let waitedMs = 0; ; ) {
-    // The response body may never end.
+    // Destroy the response without reading it, because its body may never end.
     const { statusCode = 0, headers } = (await outboundRequest(url, request)).destroy();
     const waitMs = Math.max(250, 1000 * (Number(headers['retry-after']) || 1));
     waitedMs += waitMs;

@@ -59,10 +59,10 @@ const FAILED_RANKS = 9;
 /** The interval between heartbeats, and between repeated notifications to Alertmanager. */
 export const ALERT_REPEAT_MS = 60_000;
 const FIRST_RETRY_MS = 5000;
-/** A receiver may have taken a message that it did not confirm, so attempts become rare. */
+/** Retries back off to this interval, because a receiver may have accepted a message without confirming it. */
 const MAX_RETRY_MS = 300_000;
 const MAX_DEFERRED = 16;
-/** A connection that takes longer may have waited for the host's network. */
+/** If connecting takes longer than this, the host's network may have been down and just recovered. */
 const PROMPT_CONNECTION_MS = 500;
 /** The time allowed for the peer links to recover too, and for the peers' reports to arrive. */
 const REJOIN_MS = 5000;
@@ -139,7 +139,10 @@ export class AlertDispatcher {
     this.failure = failure && { sinceUnixMs, reason: failure.reason, cause: failure.cause };
   }
 
-  /** One node sends at a time. A long attempt outlasts all other nodes' delays, so those delays restart after it. */
+  /**
+   * Whether to wait for other nodes, so that only one sends at a time. The delays restart after a long attempt, because
+   * all of them would have expired during it.
+   */
   #yields({ nowMs, rank }: SenderPriority): boolean {
     const place = rank + (this.#retry.afterMs > 0 ? FAILED_RANKS : 0);
     return nowMs - this.#busyAtMs <= place * ANNOUNCE_MS;
@@ -151,7 +154,7 @@ export class AlertDispatcher {
     const notices = this.#board.alerts.flatMap((alert): AlertNotice[] => {
       const of = pendingNotification(alert, name);
       if (of === null || (of !== 'end' && isSilenced(alert, silences))) return [];
-      // Alertmanager notifies nobody of an alert that ends during its group wait.
+      // Delay the end of a just-delivered alert: Alertmanager notifies nobody of an alert that ends during its group wait.
       const deliveredAtUnixMs = deliveryStateFor(alert, name)?.atUnixMs ?? 0;
       const isJustDelivered =
         deliveredAtUnixMs > (alert.endedAtUnixMs ?? 0) && Math.abs(unixMs - deliveredAtUnixMs) < ALERT_REPEAT_MS;
@@ -160,7 +163,8 @@ export class AlertDispatcher {
     const before = this.#owedSinceMs;
     this.#owedSinceMs = new Map(notices.map(nameOf).map((one) => [one, before.get(one) ?? nowMs]));
     const isRipe = (notice: AlertNotice) => {
-      // A cut-off node may yet retract an alert that this node has not seen itself. Recurring episodes are past.
+      // Wait longer if this node has not seen the problem itself, because a cut-off node may still retract the alert. An
+      // alert about recurring episodes needs no such wait, because those episodes are over.
       const isHearsay =
         notice.of === 'beginning' && notice.alert.recurredAtUnixMs === undefined && !this.#board.sees(notice.alert);
       // Alerts of one problem come at nearly the same time, and should share a message.
@@ -198,7 +202,10 @@ export class AlertDispatcher {
     this.noteOutcome(failure, this.#now.unixMs);
   }
 
-  /** A lone node that reaches the receiver again may itself have been cut off, so it waits once for its peers. */
+  /**
+   * A node without peers that reaches the receiver again may have been cut off itself. It holds the notices back once,
+   * so that its peers' reports can arrive.
+   */
   async #sendOrHold(notices: readonly AlertNotice[], isAlone: boolean): Promise<SendFailure | 'held' | null> {
     const wasUnreachable = this.#hasFailedToConnect;
     let isHeld = false;

@@ -66,7 +66,7 @@ export function alertFindingsOf(known: ClusterReports): AlertFindings {
   const verdict = judgeHealth(reportedEvidence(known));
   const { hasQuorum } = verdict.situation.quorum;
   const isStalled = verdict.findings[0]?.condition === 'notCommitting';
-  // Missing nodes are part of the outage, and state that this node cannot observe raises no alert.
+  // During an outage, missing nodes get no alert of their own. State that this node cannot observe gets no alert either.
   const findings = verdict.findings.filter(
     ({ condition }) =>
       (hasQuorum && !isStalled) || condition === 'nodeStalls' || healthConditions[condition].ifPlanned !== 'expected',
@@ -90,9 +90,9 @@ export function alertFindingsOf(known: ClusterReports): AlertFindings {
 }
 
 /**
- * Whether a majority of the voters refuse connections with this node for the same reason, and this node is at fault.
- * Those voters report the problem, so this node must not also report a lost quorum. If all nodes refuse each other,
- * each reports that. For mutual refusals, the reason counts as the same if the peers share a CA that this node lacks.
+ * Whether this node is at fault for refused connections with a majority of the voters, all for the same reason. Those
+ * voters report the problem, so this node must not also report a lost quorum. If all nodes refuse each other, each node
+ * reports the lost quorum. Mutual refusals have the same reason if the peers share a CA that this node lacks.
  */
 function isReportedByPeers(
   { situation: { voters, refusedLinks, quorum } }: HealthVerdict,
@@ -192,7 +192,7 @@ function placed(trouble: HealthProblem, verdict: HealthVerdict, known: ClusterRe
     ? [...quorum.working, ...quorum.vouchedFor]
     : [self, ...(nodes.find(({ memberSlot }) => memberSlot === self)?.report?.hears ?? [])];
   const missing = members.filter(({ role, memberSlot }) => role === 'voter' && !present.includes(memberSlot));
-  // With bad network paths, each sending node sees a different set of nodes as missing.
+  // With bad network paths, each node sees different nodes as missing, so an alert about the quorum names no nodes.
   const hasBadPaths = verdict.findings.some(({ condition }) => condition in pathConditions);
   const namesMissing =
     missing.length > 0 && (trouble.kind === 'noMargin' || (trouble.condition === 'noQuorum' && !hasBadPaths));

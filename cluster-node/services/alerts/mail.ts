@@ -33,7 +33,7 @@ type MailError = Error & {
   responseCode?: number | undefined;
 };
 
-/** RFC 5321, 4.5.3.2. A client that gives up earlier on the confirmation sends the mail twice. */
+/** Timeouts from RFC 5321, 4.5.3.2. A client that stops waiting for the confirmation earlier sends the mail twice. */
 const GREETING_MS = 300_000;
 const ANSWER_MS = 600_000;
 const QUIT_MS = 5000;
@@ -47,7 +47,7 @@ const refusals: Readonly<Record<string, readonly [DeliveryFailureCause, string]>
   ETLS: ['notTls', 'it does not offer STARTTLS'],
 };
 
-/** Resolves with why the conversation failed, or null. Rejects without a connection, and when the signal ends it. */
+/** Resolves with the failure of the SMTP session, or null. Rejects if connecting fails or the signal aborts. */
 export async function sendMail(receiver: MailReceiver, mail: Mail, signal: AbortSignal): Promise<SendFailure | null> {
   const { host, port, tls, ca, user, from, to } = receiver;
   const name = await fullHostName();
@@ -102,7 +102,10 @@ export async function sendMail(receiver: MailReceiver, mail: Mail, signal: Abort
   }
 }
 
-/** The library would query DNS itself. A host that cannot reach the server fails fast, so the next node can send. */
+/**
+ * Connects without the mail library, which would query DNS itself. The short timeout lets the next node send if this
+ * host cannot reach the server.
+ */
 async function connectTo({ host, port }: MailReceiver, signal: AbortSignal): Promise<Socket> {
   const socket = connect({ host, port, signal });
   const late = new OutboundError('unreachable', `no connection within ${formatDuration(SEND_TIMEOUT_MS)}`);
@@ -164,7 +167,7 @@ async function fullHostName(): Promise<string> {
   return found?.hostname.startsWith(`${name}.`) ? found.hostname : name;
 }
 
-/** Strict relays refuse a name without a domain. RFC 5321, 4.1.4 has the connection's own address for that case. */
+/** Strict relays refuse a host name without a domain. RFC 5321, 4.1.4 allows the local IP address instead. */
 export function smtpGreetingName(name: string, ownAddress: string): string {
   const isUsable = /^(?!localhost\b)[a-z0-9.-]+$/i.test(name) && !isIP(name);
   const isLoopback = /^(127\.|::1$)/.test(ownAddress);

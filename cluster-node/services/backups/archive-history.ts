@@ -37,7 +37,7 @@ export function logPointOfBackup({
   return { slot, revision, untilUnixMs: createdAtUnixMs, checksum, historyId: generationId };
 }
 
-/** A busy node forgets its checksums within seconds. This adds the checksums of points known to be in its log. */
+/** Extends `log` with the checksums of points known to be in it, because a busy node forgets its checksums within seconds. */
 export function withKnownPoints(
   log: LocalLogChecksums,
   points: readonly (LogPoint | null | undefined)[],
@@ -49,7 +49,10 @@ export function withKnownPoints(
 /** A file counts as damaged after this many consecutive failed searches of one kind. */
 const MAX_FAILED_SEARCHES = 3;
 
-/** A search that has skipped a file may name the wrong history, so it fails and is retried. But one bad file must not stop backups. */
+/**
+ * Makes a search fail if it has skipped an unreadable file, because it may name the wrong history. After
+ * `MAX_FAILED_SEARCHES` failures the result is accepted, so that one bad file cannot stop backups.
+ */
 export function failingOnReadErrors(find: ArchiveHistoryPort['find']): ArchiveHistoryPort['find'] {
   const failures = new Map<string, number>();
   return async (search) => {
@@ -85,7 +88,8 @@ export async function findArchiveResumePoints(port: ArchiveHistoryPort, sinceUni
   const archived = await port.find({ sinceUnixMs });
   if (await hasForked(port, archived)) return { backup: null, log: null };
   const log = withKnownPoints(port.log(), [archived.fork?.shared]);
-  // After a point without a checksum, the next segment is marked as unverified, and the verifier asks for a backup.
+  // Drop a checksum that this node's log does not confirm. The next segment is then marked as unverified, and the verifier
+  // asks for a backup.
   const withChecksumIfOwn = (point: LogPoint | null) =>
     point && {
       ...point,
@@ -96,8 +100,8 @@ export async function findArchiveResumePoints(port: ArchiveHistoryPort, sinceUni
 }
 
 /**
- * The node's backups, newest first, as the destination should get them: each in its history. After a fork, a backup that is
- * newer than all at the destination begins a new history.
+ * Returns the node's backups to send to the destination, newest first, each assigned to its history. After a fork, a
+ * backup that is newer than every backup at the destination begins a new history.
  */
 export async function assignBackupHistories(
   port: ArchiveHistoryPort,

@@ -30,7 +30,7 @@ type Order = Omit<BackupJobOf<'findEnds'>, 'kind' | 'store'>;
 /** Receives the error of a file that is skipped. */
 type OnError = (error: unknown) => void;
 
-/** Nodes of an earlier generation may still send backups too. */
+/** How many of the newest backups are searched for this generation's. Nodes of an earlier generation may still send backups. */
 const NOTES_TRIED = 3;
 /** Several points are compared: nodes resumed from memory may have added segments before they noticed a fork. */
 export const MAX_COMPARED_POINTS = 32;

@@ -103,7 +103,8 @@ export class LogArchiver {
     }
     const situation = this.#situation();
     const { appliedUpTo } = port.standing();
-    // Where this node could continue. After a gap it keeps as much log as it can, for the upcoming backup.
+    // The point from which this node could continue the archive. After a gap there is no such point, and the node keeps as
+    // much log as it can for the upcoming backup.
     const after = situation.progress && nextSegmentStart(situation.progress, situation.archivers.slice(0, 1));
     port.keepFrom((after?.slot ?? 0) + 1);
     this.#judge(situation);
@@ -134,7 +135,7 @@ export class LogArchiver {
     return backupWantedAfter(this.#situation());
   }
 
-  /** Where the archived log ends. It has a checksum only if a node has found that in its own log. */
+  /** Where the archived log ends. The point has a checksum only if a node has found that checksum in its own log. */
   get archivedUpTo(): LogPoint | null {
     return this.#progress?.log ?? null;
   }
@@ -209,7 +210,7 @@ export class LogArchiver {
 
   async #send(after: LogPoint): Promise<ArchivingProgress> {
     const before = this.#progress as ArchivingProgress;
-    // Even when an earlier boundary is used, this proves that the node's log still matches the cluster's.
+    // Call `cut` even if an earlier boundary is used: it proves that the node's log still matches the cluster's.
     const now = await this.#port.cut();
     const cut = this.#cuts.find(({ slot }) => slot > after.slot) ?? now;
     await this.#port.send(after, cut, after !== before.log);
@@ -218,7 +219,7 @@ export class LogArchiver {
     return { ...before, log: { ...cut, historyId: after.historyId }, misses };
   }
 
-  /** A problem keeps its condition until it ends, so that one outage gives one alert. */
+  /** Updates the archiving problem. Its condition stays the same until it ends, so that one outage raises one alert. */
   #judge({ archivers, progress, nowUnixMs }: ArchivingState): void {
     const { appliedUpTo, isAble } = this.#port.standing();
     const log = progress?.log ?? null;
@@ -231,7 +232,7 @@ export class LogArchiver {
     // The first backup may take long, and its problems are reported separately.
     const awaitsFirst = isStuck && log === null && !hasFailed;
     if (isInTime) this.#trouble = null;
-    // Without a quorum nothing is written.
+    // Time without a quorum does not count as lateness, because nothing is written then.
     if (isInTime || awaitsFirst || !isAble) this.#lateSinceMs = this.#port.nowMs();
     if (this.#port.nowMs() - this.#lateSinceMs < TROUBLE_AFTER_MS) return;
     const isRecent = failure !== null && failure.atUnixMs > (log?.untilUnixMs ?? 0);

@@ -36,7 +36,10 @@ export function latestRestorablePoint({ backup, log }: ArchiveEnds): LogPoint | 
   return (log.slot - backup.slot || log.untilUnixMs - backup.untilUnixMs) >= 0 ? log : backup;
 }
 
-/** The next segment's start: the last segment's end, or a later backup if no node has that log. null: neither works. */
+/**
+ * The next segment starts at the last segment's end or, if no node still has the log from there, at the backup. null:
+ * neither is possible.
+ */
 export function nextSegmentStart({ backup, log }: ArchiveEnds, archivers: readonly ArchiverPeer[]): LogPoint | null {
   if (backup === null) return null;
   const holders = archivers.some(({ isAble }) => isAble) ? archivers.filter(({ isAble }) => isAble) : archivers;
@@ -76,7 +79,8 @@ export function nextArchiverStep(
   if (progress === null) return { kind: 'list' };
   const { listed, version, misses } = progress;
   const after = nextSegmentStart(progress, archivers);
-  // A failed segment may still have arrived. A listing is also a cheaper test of whether the destination is back.
+  // List the destination after a failure: the segment may have arrived anyway, and a listing is a cheaper test of whether
+  // the destination is back.
   const isInDoubt = archivers.some((one) => one.failure !== null && one.failure.version >= version);
   const isOutdated =
     sentUnixMsOf(archivers) > listed.sentUnixMs || hasPassed(IDLE_SEGMENT_INTERVAL_MS, listed.atUnixMs, nowUnixMs);
@@ -91,8 +95,9 @@ export function nextArchiverStep(
 }
 
 /**
- * If a new backup is needed now, returns the time up to which no backup can be continued by the log. If new backups do
- * not help, for example because the log grows faster than it is archived, the wait doubles each time.
+ * If a new backup is needed now, returns the time that it must be newer than: the log cannot continue any backup up to
+ * that time. If new backups do not help, for example because the log grows faster than it is archived, the wait doubles
+ * each time.
  */
 export function backupWantedAfter({ archivers, progress, nowUnixMs }: ArchivingState): number | null {
   if (progress === null || progress.misses === 0 || nextSegmentStart(progress, archivers) !== null) return null;

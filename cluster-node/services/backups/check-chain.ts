@@ -54,7 +54,7 @@ async function checkBackup(store: BackupStorage, note: BackupMetadata, order: Or
   if (note.keyId !== order.keyId) return outdated('the newest backup was made before the encryption keys changed');
   const start = { backup: name, end: logPointOfBackup(note), lastWriter: sentBy, fork };
   if (order.known === null) {
-    // Sizes and permissions first, so that a lasting flaw in them does not cost a download at each retry.
+    // Check sizes and permissions first, so that a persistent problem with them does not cost a download at each retry.
     const all = { ...start, end: { slot: Infinity, revision, untilUnixMs: Infinity } };
     const listed = await checkLog(store, { note, start }, { ...order, known: all });
     if (listed.kind !== 'intact') return listed;
@@ -73,7 +73,7 @@ async function checkLog(
 ): Promise<Intact | Flaw> {
   const { clusterId } = note;
   const unixMs = Math.max(0, note.createdAtUnixMs - MAX_CLOCK_SKEW_MS);
-  // In this order, because a receipt is written before its segment.
+  // List the segments before the receipts, because a receipt is written before its segment.
   const names = await store.namesIn(segmentFolderOf(clusterId), { after: segmentNamePrefix(clusterId, unixMs) });
   const receipts = Map.groupBy(await listReceipts(store, clusterId, unixMs), ({ name }) => name);
   const named = names.flatMap((name) => readSegmentName(name) ?? []);

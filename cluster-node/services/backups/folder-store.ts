@@ -102,7 +102,7 @@ export class FolderStore implements BackupStorage {
       await renameDurably(aside, path);
     } catch (error) {
       await rm(aside, { force: true }).catch(() => undefined);
-      // The random name would make each failure look new.
+      // Remove the random temporary name from the message, or each failure would look like a new one.
       throw new Error((error as Error).message.replace(aside, this.location), { cause: error });
     }
   }
@@ -159,21 +159,24 @@ export class FolderStore implements BackupStorage {
 }
 
 /**
- * The nodes' user may have another uid on each host, so a shared directory grants access through its group. What a node
- * creates there gets that group. Other users never get access.
- * The gid, if the directory is group-writable or setgid. Otherwise null: its files are for their owner only.
+ * Returns the gid if the directory is group-writable or setgid. null: its files are for their owner only. The nodes'
+ * user may have a different uid on each host, so a shared directory grants access through its group, and the files that
+ * a node creates there get that group. Other users never get access.
  */
 async function sharedGroupOf(directory: string): Promise<number | null> {
   const { mode, gid } = await stat(directory);
   return mode & (constants.S_IWGRP | SETGID) ? gid : null;
 }
 
-/** Leaves the file as it is where that is not permitted. If another host then cannot read it, its verification says so. */
+/**
+ * Leaves the file unchanged if the change is not permitted. Another host that then cannot read the file reports that
+ * when it verifies the backups.
+ */
 async function shareWithGroup(file: FileHandle, gid: number, mode: number): Promise<void> {
   const present = await file.stat();
   try {
     if (present.gid !== gid) await file.chown(-1, gid);
-    // Without the setgid bit, which the sender's systemd unit may not set.
+    // The new mode omits the setgid bit, because the sender's systemd unit does not allow setting it.
     if ((present.mode & mode) !== mode) await file.chmod((present.mode & PERMISSIONS) | mode);
   } catch (error) {
     if (!['EPERM', 'EACCES', 'EINVAL', 'ENOTSUP', 'ENOSYS'].includes((error as NodeJS.ErrnoException).code ?? ''))

@@ -84,7 +84,7 @@ function watchOver(): () => void {
   return () => void (idleMs = 0);
 }
 
-/** A parser's message may quote a secret. */
+/** Replaces the parser's error message, which may quote a secret. */
 function jobIn(line: string): BackupJob {
   try {
     return backupJobSchema.parse(JSON.parse(line));

@@ -6,7 +6,10 @@ import { FolderStore, staleBackupFiles } from './folder-store.ts';
 import { listValidBackups, removeBackup } from './store.ts';
 
 const MIB = 2 ** 20;
-/** The log grows to about the size of the state, and a new snapshot is written beside the two that are kept. */
+/**
+ * Disk space for the log, in multiples of the state's size. The log grows to about that size, and a new snapshot is
+ * written beside the two that are kept.
+ */
 const STATES_FOR_LOG = 3;
 const SEGMENTS_BYTES = 128 * MIB;
 /** A share of the disk stays free too, so that backups alone do not make it nearly full. */

@@ -7,7 +7,7 @@ import { formatDuration } from '../../shared/contract/common/wording.ts';
 /** Long enough for an automounter and for disks that sleep. */
 const ANSWER_MS = 30_000;
 
-/** Local file system types, as `stat` names them. No two hosts mount such a type, even if this host exports it. */
+/** Local file system types, as `stat` names them. Only one host mounts such a file system directly, even if it is exported. */
 const LOCAL_FILE_SYSTEMS = new Set(['ext2/ext3', 'xfs', 'btrfs', 'zfs', 'f2fs']);
 
 /** Whether the folder's file system is local, or holds the node's data or `/`. Rejects if it hangs or is unmounted. */
@@ -27,7 +27,8 @@ export async function isOnOwnDisk(
         return null;
       },
     );
-  // These queries bypass caches. A hanging process may outlive SIGKILL, and each hanging job would hold 70 MB.
+  // These queries bypass caches, so they detect a hanging mount before a job starts. A hanging process may outlive SIGKILL,
+  // and each hanging job would hold 70 MB.
   const type = await ask('stat', '--file-system', '--format=%T');
   await ask('touch', '--no-create');
   await ask('sync');

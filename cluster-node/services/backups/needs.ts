@@ -35,7 +35,7 @@ export interface BackupPolicy extends BackupSettings {
   readonly everyMs: number;
   readonly revision: number;
   readonly generationId?: string;
-  /** The log can continue no backup up to this time, so a later backup is due. */
+  /** The archived log cannot continue any backup taken up to this time, so a newer backup is due. */
   readonly wantedAfterUnixMs?: number | null;
 }
 
@@ -65,8 +65,8 @@ export function nextDueUnixMs(lastUnixMs: number, everyMs: number): number {
 }
 
 /**
- * A backup no longer counts once the keys or the generation have changed. Metadata from earlier releases may name
- * neither; at the destination, the verifier has such backups replaced.
+ * A backup no longer counts once the keys or the generation have changed. Metadata from earlier releases may record
+ * neither keys nor generation. The verifier requests a replacement for such a backup at the destination.
  */
 export function matchesBackupPolicy(note: BackupMetadata, { recipients, generationId }: BackupPolicy): boolean {
   const hasKeys =
@@ -99,7 +99,7 @@ export function dueBackupTasks(
     backups,
   });
   const expired = expiredBackups(all, policy.keep ?? DEFAULT_RETENTION, nowUnixMs);
-  // A member that is only away for a while still has its copies.
+  // Do not spread backups while a voter is unreachable, because that voter still has its copies.
   const lone = holdings.length < voters ? [] : all.filter((one) => !expired.has(one.name) && isAlone(one));
   const older = lone.filter((one) => one !== newest);
   const isSent = policy.store === undefined || able.some(({ sentUnixMs }) => sentUnixMs >= newest.createdAtUnixMs);

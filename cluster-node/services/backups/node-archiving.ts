@@ -57,7 +57,7 @@ const CONFIRM_MS = 200;
  * write that the node has acknowledged, or rejects with the reason.
  */
 export function prepareFinalSegment(log: LogSource, archiver: LogArchiver): () => Promise<void> {
-  // Do both now: they may be impossible later, because the other nodes may be stopping too.
+  // Check the log and confirm a cut now. That may be impossible later, because the other nodes may be stopping too.
   const wasAgreed = log.isAgreed();
   const confirmed = log.cut().then(
     ({ untilUnixMs }) => untilUnixMs,
@@ -88,7 +88,7 @@ export function createArchiver(parts: ArchiverParts): LogArchiver {
     try {
       yield* encodeSegment(head, log);
     } catch (error) {
-      // Another node sends that part, or a backup covers it.
+      // Remember the damaged slot. Another node sends that part of the log, or a backup covers it.
       if (error instanceof EntryDamagedError) damagedSlot = error.slot;
       throw error;
     }
@@ -97,7 +97,7 @@ export function createArchiver(parts: ArchiverParts): LogArchiver {
     const { slot: lastSlot, ...rest } = cut;
     const [from, historyId] = [after.slot + 1, after.historyId ?? history.generationId];
     const head = { ...rest, generationId: historyId, firstSlot: from, lastSlot };
-    // Another node may have listed the archive, and may not have the same log.
+    // `after` may come from another node's listing of the archive, and that node's log may differ from this node's.
     if (lastSlot < after.slot || compareWithLog([after], history.log()) === 'differs')
       throw new Error(`the archive ends at slot ${after.slot} of a history that this cluster does not have`);
     const link = { before: after.checksum, after: cut.checksum };
@@ -116,7 +116,8 @@ export function createArchiver(parts: ArchiverParts): LogArchiver {
     nowMs: () => performance.now(),
     standing: () => ({ ...parts.standing(), firstSlot: firstSlot(), sentUnixMs: parts.sentUnixMs() }),
     bytesAfter: (slot) => log.bytesBetween(Math.max(slot + 1, log.firstSlot), parts.standing().appliedUpTo),
-    // A node that stops may have no quorum left, and leaves the archive alone if it seems to differ.
+    // A stopping node may have no quorum left, so it skips the catch-up. If the archive seems to differ, the node leaves it
+    // alone.
     list: (sinceUnixMs, options) =>
       findArchiveResumePoints(
         options?.isStopping ? { ...history, catchUp: async () => undefined } : history,

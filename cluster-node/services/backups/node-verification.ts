@@ -24,7 +24,10 @@ export class NodeBackupVerification {
   /** null: there is no destination. */
   verifier: RecoveryVerifier | null = null;
   readonly #parts: VerificationParts;
-  /** Runs while there is no destination. It only reports, because peers take a silent node for an earlier release. */
+  /**
+   * Runs while there is no destination. It only reports its state, because peers assume that a silent node runs an
+   * earlier release.
+   */
   readonly #idle: RecoveryVerifier;
 
   constructor(parts: VerificationParts) {

@@ -22,10 +22,10 @@ export function backupsNewestFirst<T extends Dated>(backups: readonly T[], nowUn
 }
 
 /**
- * Names of the backups to delete. Kept are the newest three and the first of each hour, day and week (UTC). Hours count
- * back from the newest backup; days and weeks count only if they have one. So a time without backups deletes nothing.
- * The current hour, day and week do not count, so four weeks reach back at least 28 days.
- * Leaving some backups out of the list never makes another one expire.
+ * Returns the names of the backups to delete. Keeps the newest three, and the first of each hour, day and week (UTC).
+ * Hours count back from the newest backup, and days and weeks count only if they have a backup, so a period without
+ * backups deletes nothing. The current hour, day and week do not count, so four weeks reach back at least 28 days.
+ * Omitting backups from the list never makes another backup expire.
  */
 export function expiredBackups(backups: readonly Dated[], keep: Retention, nowUnixMs: number): Set<string> {
   const sorted = backupsNewestFirst(backups, nowUnixMs);

@@ -22,8 +22,9 @@ export interface BucketLayout {
 }
 
 /**
- * The bucket is the first folder of the path, or part of the host's name; only the server knows. The likelier comes
- * first. It matters for listing alone, because an object has the same URL in both.
+ * Returns the possible layouts, the likelier first. The bucket's name is either the first folder of the path or part of
+ * the host name, and only the server knows which. Only listing depends on the layout, because an object has the same
+ * URL in both.
  */
 export function bucketLayoutsOf({ hostname, pathname }: URL): BucketLayout[] {
   const folders = pathname.split('/').filter(Boolean);

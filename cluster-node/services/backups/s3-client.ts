@@ -131,7 +131,8 @@ export class S3Client {
   /** Throws if another attempt is of no use. */
   async #prepareRepeat(error: unknown, earlierFailures: number): Promise<void> {
     if (error instanceof S3Refusal && error.region !== undefined && this.#moveTo(error.region)) return;
-    // One stalled connection must not cost a whole upload. A server that has never answered is reported at once.
+    // Retry once, so that one stalled connection does not fail a whole upload. Fail at once if the server has never
+    // answered.
     const mayBeChance = this.#hasAnswered && earlierFailures === 0;
     const isPassing =
       error instanceof OutboundError ? error.kind === 'closed' || mayBeChance : (error as S3Refusal).isPassing;

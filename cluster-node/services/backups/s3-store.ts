@@ -138,8 +138,8 @@ export class S3Store implements BackupStorage {
 }
 
 /**
- * A part is valid until the next is requested. The last comes only if all bytes are as `size` says, because a locked
- * bucket would keep a damaged backup.
+ * A part is valid until the next is requested. The last part is returned only if the bytes match `size`, because a
+ * damaged backup could not be deleted from a locked bucket.
  */
 async function* partsOf(name: string, bytes: ByteChunks, size: SizeAndDigest | undefined): Parts {
   const part = Buffer.allocUnsafe(Math.max(PART_BYTES, Math.ceil((size?.fileBytes ?? 0) / MAX_PARTS)));

@@ -115,7 +115,7 @@ export class BackupScheduler {
     if (this.#lastAtUnixMs !== null) this.#pollAtMs = 0;
   }
 
-  /** Like `hurry`, but also before a new cluster's first backup. */
+  /** Like `hurry`, but also polls while a new cluster is still waiting for its first backup. */
   wake(): void {
     this.#pollAtMs = 0;
   }
@@ -188,7 +188,7 @@ export class BackupScheduler {
       await this.#attempt(task, () => this.#do(task, { need, survey, policy })).catch(() => undefined);
       survey = await this.#survey(policy);
     }
-    // A minority may have missed a change to a longer retention.
+    // Delete backups only if a majority has answered: a minority may have missed a change to a longer retention.
     const hasMajority = isMajority(survey.holdings.length, survey.voters);
     const all = hasMajority ? survey.holdings.flatMap(({ backups }) => backups) : [];
     const expired = expiredBackups(all, policy.keep ?? DEFAULT_RETENTION, survey.nowUnixMs);
@@ -205,7 +205,7 @@ export class BackupScheduler {
     const survey = { holdings, voters: voters.length, nowUnixMs: port.nowUnixMs() };
     this.#ofAll = holdings.flatMap(({ backups }) => backups);
     const known = [...this.#ofAll, { name: '', createdAtUnixMs: this.#lastAtUnixMs ?? 0 }];
-    // A backup still exists while its hosts are away.
+    // While a voter is unreachable, keep counting the last known backup, which may be on that voter.
     const counted = holdings.length < voters.length ? known : known.slice(0, -1);
     this.#lastAtUnixMs = backupsNewestFirst(counted, survey.nowUnixMs)[0]?.createdAtUnixMs || null;
     // Remembered, so that no node resends the backup while its sender is unreachable.
@@ -221,7 +221,8 @@ export class BackupScheduler {
       const by = needs[task]?.by;
       if (by === undefined) {
         this.#neededSinceMs.delete(task);
-        // While the newest backup's hosts are unreachable, its tasks only appear to be done.
+        // Clear failures only if the task is really done. It also appears done while the newest backup's hosts are
+        // unreachable.
         if (hasQuorum && !needs.take) for (const kept of [this.#failures, this.#troubles]) kept.delete(task);
         continue;
       }
@@ -258,7 +259,7 @@ export class BackupScheduler {
     } catch (cause) {
       const text = `${port.self.name} ${failedTo[task]}: ${(cause as Error).message.replace(/\.$/, '')}.`;
       if (this.#failures.get(task)?.text !== text) port.onFailure(text);
-      // A gap in the archived log lasts until the destination has a new backup.
+      // Retry `send` sooner, because a gap in the archived log lasts until the destination has a new backup.
       const retryMs = clamp(this.#everyMs / 6, 10_000, task === 'send' ? 60_000 : 600_000);
       this.#failures.set(task, { text, retryAtMs: port.nowMs() + retryMs });
       throw new Error(text, { cause });

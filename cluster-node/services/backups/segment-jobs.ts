@@ -90,8 +90,9 @@ export function segmentOfFileName(name: string): NamedSegment | null {
 }
 
 /**
- * The backups on both sides of a fork stay as long as an older backup does. The new history's segments need its first
- * backup. Without a log, the last backup before the fork is all that is left of the discarded history.
+ * Removes the backups on both sides of a fork from `expired`, as long as an older backup is kept. The new history's
+ * segments need that history's first backup. Without an archived log, the last backup before the fork is all that
+ * remains of the discarded history.
  */
 export async function withoutForkBackups(
   store: BackupStorage,
@@ -125,7 +126,7 @@ export async function pruneSegments(store: BackupStorage, oldest: ParsedBackupNa
       before: segmentNamePrefix(clusterId, createdAtUnixMs),
     });
     const note = names.length === 0 ? null : await readBackupMetadata(store, oldest.name).catch(() => null);
-    // The slots decide, because the backup's clock may have been ahead.
+    // Compare slots instead of times where possible, because the clock that dated the backup may have been ahead.
     const isExpired = ({ generationId, lastSlot, untilUnixMs }: NamedSegment) =>
       generationId === note?.generationId
         ? lastSlot <= (note.slot ?? 0)
@@ -142,8 +143,9 @@ export async function pruneSegments(store: BackupStorage, oldest: ParsedBackupNa
 }
 
 /**
- * Only the segments after the `previous` backup are still verified. A receipt that shows a doubtful join stays as long as its
- * segment, because the restorable periods depend on it. Returns why the deletion has failed, or null.
+ * Deletes old receipts, because only the segments after the `previous` backup are still verified. A receipt that shows
+ * a doubtful join between files is kept as long as its segment, because the restorable periods depend on it. Returns
+ * why the deletion has failed, or null.
  */
 export async function pruneReceipts(
   store: BackupStorage,

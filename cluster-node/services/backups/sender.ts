@@ -45,7 +45,7 @@ export async function sendToDestination(job: StoreJob, limits: JobLimits, segmen
     for await (const chunk of segment ? withEndMarker(segment) : []) await writeAndWait(socket, chunk);
   };
   feed().catch((error: Error) => {
-    // Otherwise the sender has ended the connection, and says why.
+    // If the socket is no longer writable, the sender has ended the connection, and its answer says why.
     if (socket.writable) socket.destroy((unread = error));
   });
   const answer = await text(socket)
@@ -90,9 +90,9 @@ export async function runBackupSender(): Promise<number> {
   );
   if (closed.signal.aborted) return 0;
   await writeAndWait(socket, Buffer.from(JSON.stringify(answer)));
-  // systemd holds the connection open for as long as a process hangs in the mount.
+  // End the connection explicitly: systemd holds it open for as long as a process hangs in the mount.
   await once(socket.end(), 'finish');
-  // A node that still writes would get an error instead of the answer.
+  // Keep reading for a while, or a node that is still writing would get an error instead of the answer.
   socket.unpipe().resume();
   await sleep(LAST_WORD_MS, null, { signal: closed.signal }).catch(() => undefined);
   return 0;

@@ -173,7 +173,7 @@ export async function listValidBackups(
       }
     }
   };
-  // One at a time in a node, where a disk that hangs must not take all threads of the pool.
+  // Read a folder's files one at a time, so that a hanging disk does not block the node's whole thread pool.
   await Promise.all(Array.from({ length: store.location.startsWith('/') ? 1 : NOTES_AT_ONCE }, work));
   return notes;
 }

@@ -16,7 +16,7 @@ import {
   type VerificationReport,
 } from '../../shared/contract/services/verification.ts';
 
-/** `comparison`: an intact chain against the node's log. null: the node may be behind, and has no quorum to ask. */
+/** `comparison`: how an intact chain compares with the node's log. null: the node may be behind, and has no quorum to ask. */
 export type BackupCheckResult =
   | (BackupChainCheck & { readonly isOnOwnDisk: boolean; readonly comparison: ChecksumComparison | null })
   | { readonly kind: 'unreadable'; readonly reason: string };
@@ -37,7 +37,7 @@ const GRANT_ACCESS =
 const CHECK_S3 = 'Check that every host reaches the same bucket and may read it. Then test the backups.';
 
 const FORK_CAUSE = 'as happens when hosts are restored from snapshots';
-/** Long enough to reach every alert receiver. Backups work again by then, so afterwards a fork is only a warning. */
+/** A fork raises an alert for this long, enough to reach every receiver. Backups work again by then, so it becomes a warning. */
 const FORK_ALERT_MS = 300_000;
 const FORK_WARNING_MS = 86_400_000;
 

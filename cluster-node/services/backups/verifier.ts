@@ -31,7 +31,7 @@ export interface VerifierPort extends PeerLinks<VerifierState> {
 /** Without new files, the chain is checked this often. */
 const CHECK_INTERVAL_MS = 600_000;
 const RETRY = { firstMs: 5000, maxMs: 60_000 };
-/** A new backup usually repairs a chain sooner. */
+/** A problem counts as lasting after this time. A new backup usually repairs a chain sooner. */
 const LASTING_AFTER_MS = 120_000;
 /** If a new backup has not helped, the wait for the next backup starts at this value and doubles. */
 const BACKUP_BACKOFF_MS = 120_000;
@@ -62,7 +62,7 @@ export class RecoveryVerifier {
   #checkedVersion = 0;
   #isBusy = false;
   #failure: { problem: VerificationProblem; sinceMs: number; retryAtMs: number } | null = null;
-  /** The last intact chain that this node has read. Its retries do not download that again. */
+  /** The last intact chain that this node has read, so that a retry does not download it again. */
   #lastChain: BackupChain | null = null;
   /** The last check was inconclusive, and is repeated at this time. */
   #undecidedUntilMs: number | null = null;
@@ -88,7 +88,7 @@ export class RecoveryVerifier {
     this.#peers.tell(this.#state());
   }
 
-  /** The destination may be gone, so the last verification counts only once a node has repeated it. */
+  /** The destination may be gone, so the last verification stops counting until a node has repeated it. */
   onWriteFailed(): void {
     if (this.#facts.reading !== null) this.#learn({ doubtedVersion: this.#nextVersion() });
   }
@@ -123,7 +123,7 @@ export class RecoveryVerifier {
     };
   }
 
-  /** No backup up to this time begins an intact chain. 0: no new backup is needed. */
+  /** A backup newer than this time is needed, because no backup up to it begins an intact chain. 0: none is needed. */
   get backupWantedAfterUnixMs(): number {
     return this.#facts.backupWantedAfterUnixMs;
   }
@@ -173,7 +173,7 @@ export class RecoveryVerifier {
     return this.#peers.others.length < this.#port.peers().length;
   }
 
-  /** The member slot of the node that should check now, if the reading is out of date and a node has not tried yet. */
+  /** The member slot of the node that should check next. undefined: the last verification is current, or all nodes have tried. */
   #nextInLine(written: NonNullable<VerificationFacts['written']>): number | undefined {
     const { reading, doubtedVersion } = this.#facts;
     const needed = Math.max(written.version, doubtedVersion, this.#port.nowUnixMs() - CHECK_INTERVAL_MS);
@@ -186,7 +186,7 @@ export class RecoveryVerifier {
   async #check(written: NonNullable<VerificationFacts['written']>, checksMount: boolean): Promise<void> {
     const port = this.#port;
     const { memberSlot, name } = port.self;
-    // After the other members were removed, their last reading would otherwise outrank this node's for ever.
+    // Invalidate a removed member's last verification, which would otherwise outrank this node's for ever.
     if (port.isOnlyMember() && this.#facts.reading?.isSecondHost) this.#learn({ doubtedVersion: this.#nextVersion() });
     const [version, atUnixMs] = [this.#nextVersion(), port.nowUnixMs()];
     const known =
@@ -214,12 +214,15 @@ export class RecoveryVerifier {
       this.#askForBackup(newestBackupUnixMs(result, problem) ?? written.point.untilUnixMs);
   }
 
-  /** A joined chain that was verified before still counts if the node has forgotten the checksum at its end. */
+  /**
+   * Whether a chain counts even if this node has forgotten the checksum at its end. It does if its files are joined by
+   * checksums and its backup was verified before.
+   */
   #trusts(
     { chain, isJoined }: Extract<BackupCheckResult, { kind: 'intact' }>,
     verifiedBackup: string | undefined,
   ): boolean {
-    // No new backup would help while a node of an earlier release may send the next file.
+    // Trust the chain while a node of an earlier release may send the next file, because a new backup would not help.
     if (this.#verifiers().some(({ recordsChecksums }) => !recordsChecksums)) return true;
     return isJoined && chain.backup === verifiedBackup;
   }

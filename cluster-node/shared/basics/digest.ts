@@ -5,7 +5,7 @@
  */
 const POLYNOMIAL = 0xedb88320;
 
-/** Eight tables of 256 entries. Table n has the remainder of a byte that n zero bytes follow. */
+/** Eight tables of 256 entries. Table n holds the remainder of each byte followed by n zero bytes. */
 const TABLES = buildTables();
 
 function buildTables(): Int32Array {

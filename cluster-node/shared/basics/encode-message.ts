@@ -14,7 +14,7 @@ const KEPT_BYTES = 64 * 1024;
 
 let writer = new BinaryWriter();
 
-/** Returns `prefix`, then the message, in memory of their own. Throws the codec's error when the message cannot be encoded. */
+/** Returns a new buffer with `prefix` followed by the message. Throws the codec's error if the message cannot be encoded. */
 export function encodeMessage<T>(codec: Encoder<T>, message: T, prefix?: Uint8Array): Uint8Array {
   let isClean = false;
   try {

@@ -88,7 +88,7 @@ export class NumberMap<Value> {
     return Math.imul(key, SPREAD) >>> (Math.clz32(this.#keys.length) + 1);
   }
 
-  /** Moves up the entries that could no longer be found after the new gap. */
+  /** Frees an index, and moves later entries into the gap if linear probing would otherwise no longer find them. */
   #free(place: number): void {
     const keys = this.#keys;
     const last = keys.length - 1;

@@ -1,7 +1,7 @@
 /**
- * Memory for values of the log. Values come and go in slot order, so they share chunks of memory, and a chunk is freed
- * with its last value. In memory shared with anything else, a single value would keep data alive that is no longer
- * needed.
+ * Allocates memory for log values. Values are allocated and released in slot order, so they share chunks, and a chunk
+ * is freed with its last value. The chunks hold nothing else, because a single value would then keep unneeded data
+ * alive.
  */
 const CHUNK_BYTES = 64 * 1024;
 /** Larger values get memory of their own, so that little of a chunk is wasted. */

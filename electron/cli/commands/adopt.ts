@@ -90,7 +90,7 @@ export const adoptCommands = [
   }),
 ];
 
-/** Returns once the file is on its disk. It is created first, so that a wrong path exports nothing. */
+/** Returns once the file is synced to disk. Creates the file first, so that no key is exported if the path is wrong. */
 async function writeNew<T extends { sealed: string }>(name: string, exportKeys: () => Promise<T>): Promise<T> {
   const notWritten = (error: unknown) => {
     throw new UsageError(`cannot write ${name}: ${(error as Error).message}`);

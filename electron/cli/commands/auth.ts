@@ -74,7 +74,7 @@ export const authCommands = [
       ...options,
     },
     prepare({ user }) {
-      // Names such as "system:apiserver" are valid, so etcdctl's NAME:PASSWORD cannot be refused.
+      // Only warn about etcdctl's NAME:PASSWORD form, because names such as "system:apiserver" are valid.
       if (user.includes(':'))
         printNote(
           'warning: unlike in etcdctl, the text after ":" is part of the user name. To set a password: synod auth user add NAME --password-stdin',
@@ -151,7 +151,7 @@ function scopeOf(
 async function changeAccess(given: CommandArgs<typeof enableOptions>, client: EngineClient, change: AccessChange) {
   if (needsPassword(change) && given.sudoPasswordStdin && !isAtTerminal())
     throw new UsageError('cannot read another password from stdin, because --sudo-password-stdin already uses it');
-  // The hosts must have answered, or the nodes cannot be asked for their clients.
+  // Wait for the hosts to answer, because the preview asks the nodes for their recent clients.
   const { clusterId } = await observedCluster(client, given.cluster);
   const preview = await callWithAdvice(client, clusterId, () => client.access.preview({ clusterId, change }));
   const { callers, runs } = preview;

@@ -226,7 +226,7 @@ async function findBackups(client: ReadOnlyClient, given: OptionValues<typeof li
   };
 }
 
-/** Newest first. Times are rounded into the period, so that a restore accepts each of them. */
+/** Lists the restorable periods, newest first. Times are rounded inwards, so that a restore accepts each of them. */
 function describePeriods({ backups, periods, gaps }: Awaited<ReturnType<typeof findBackups>>): string[] {
   if (periods.length === 0) return [];
   const nameOf = (id: string) => backups.find(({ clusterId }) => clusterId === id)?.clusterName ?? id;

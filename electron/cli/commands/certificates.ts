@@ -289,7 +289,7 @@ function describeTrust({ ca, clientCas, issued, revoked }: ClusterTrust): Output
   ]);
 }
 
-/** The file is created first, so that a wrong path makes no key. */
+/** Creates the file before calling `make`, so that no key is generated if the path is wrong. */
 async function writeNew(name: string, make: () => Promise<string>): Promise<void> {
   const file = await open(localPath(name), 'wx').catch((error: unknown) => {
     throw new UsageError(`cannot write ${name}: ${(error as Error).message}`);

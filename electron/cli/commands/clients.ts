@@ -98,7 +98,7 @@ export const clientLimitCommand = command('clients limit <client>', {
     ...yesOption,
   },
   prepare(given) {
-    // The options of "clients" are accepted after this word too.
+    // The parser also accepts the options of the parent command, "clients", so reject those that do not apply.
     const foreign = ['node', 'from', 'to'].find((name) => name in given);
     if (foreign)
       throw new UsageError(

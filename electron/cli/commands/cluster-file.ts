@@ -106,7 +106,7 @@ export async function applyFromFile(given: FileOptions): Promise<void> {
       acceptDowngrade,
     };
     const { operationId } = await client.clusterFiles.apply({ ...file, ...order, why: given.why ?? null });
-    // Without --plan: after some steps, the rest is a different plan.
+    // The command that resumes omits --plan, because the remaining steps form a plan with a different hash.
     const operation = await followOperation(client, operationId, applyCommand(plan, given, ['--yes']));
     const { clusterId } = await storedCluster(client, plan.name);
     printOutcome(given, operation, { clusterId, changes: plan.steps.length });
@@ -169,7 +169,7 @@ function refuseOtherPlan({ hash, name }: ClusterFilePlan, given: FileOptions): v
   });
 }
 
-/** Asks for one key at a time, because the answer about a jump host settles all hosts behind it. */
+/** Asks about one host key at a time, because one answer about a jump host's key serves all hosts behind it. */
 export async function addHostsFromFile(
   client: EngineClient,
   file: ClusterFileInput,
@@ -185,7 +185,7 @@ export async function addHostsFromFile(
       await askAbout(client, waiting[0], waiting);
     }
   } catch (error) {
-    // As with `host add`, a host that cannot be used does not stay.
+    // As `host add` does, remove the new hosts that could not be reached.
     for (const { hostId, name, reachability } of (await client.fleet.get()).hosts.filter(isOurs))
       if (reachability.state !== 'reachable') await client.hosts.remove({ hostId, confirmName: name });
     throw error;

@@ -52,7 +52,7 @@ export async function archiveAccess(given: OptionValues<typeof identityOption>):
   return { identity: await readAgeIdentity(given) };
 }
 
-/** What a list does not cover, and the command that reads it. */
+/** Lines that say which history a listing omits, with the command that reads that history. */
 export function missingHistoryLines(unread: MissingHistory | undefined): string[] {
   const { reasons = [], archivedUpTo, needsIdentity } = unread ?? {};
   return [
@@ -107,7 +107,7 @@ export function parseRevision(text: string | undefined): number | null {
 /** `readWithAdvice` for a command that has --as-known-by, otherwise `callWithAdvice`. */
 export type ClusterCallWrapper = <T>(client: EngineClient, clusterId: string, ask: () => Promise<T>) => Promise<T>;
 
-/** If the cluster does not answer because of stopped nodes or faults, the failure includes the commands that help. */
+/** If the cluster does not answer because of stopped nodes or faults, adds the commands that fix this to the failure. */
 export async function callWithAdvice<T>(client: EngineClient, clusterId: string, ask: () => Promise<T>): Promise<T> {
   try {
     return await withArchiveProgress(client, clusterId, ask());

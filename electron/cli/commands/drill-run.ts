@@ -87,7 +87,7 @@ export async function seededDrill(client: ReadOnlyClient, given: string, options
 interface QueuedDrill {
   readonly source: string;
   readonly reports: DrillReport[];
-  /** Why a run that is due has no report. null: none is due. */
+  /** Why an expected run has no report. null: no report is missing. */
   missing: string | null;
   error?: Failure;
 }
@@ -96,7 +96,7 @@ const UNFINISHED = 'No result: the command exited before this drill finished.';
 
 export async function runDrills(client: EngineClient, given: string[], options: RunOptions): Promise<void> {
   const queuedDrills = given.map((source): QueuedDrill => ({ source, reports: [], missing: UNFINISHED }));
-  // Written first, so that a job that is killed does not show the results of the job before it.
+  // Save before running, so that a killed job does not leave the previous job's results in the report files.
   save(queuedDrills, options);
   const orders = await ordersFor(client, given, options).catch((error: unknown) => {
     for (const queuedDrill of queuedDrills)
@@ -104,7 +104,7 @@ export async function runDrills(client: EngineClient, given: string[], options: 
     save(queuedDrills, options);
     throw error;
   });
-  // A signal between two runs must leave the reports too.
+  // Handle signals between runs too, so that the reports are still written.
   const stopListening = onFirstInterrupt(interrupt);
   try {
     for (const [at, order] of orders.entries()) {
@@ -141,7 +141,8 @@ async function ordersFor(client: EngineClient, given: string[], options: RunOpti
   for (const file of files) {
     const drill = { ...file, clusterId };
     const preview = await client.drills.check(drill);
-    // Print all commands before any refusal: one option allows them all. `printNote` would rewrite calls of synod.
+    // Print every drill's commands before any refusal, because one option allows them all. Use `print`, because `printNote`
+    // would rewrite calls of synod.
     if (hasCommands(preview)) print(describeCommands(preview), 'stderr');
     checked.push({ drill, preview });
   }
@@ -161,7 +162,8 @@ async function agreedOrder(
 ): Promise<DrillRequest> {
   const { refusals, warnings, stopsWrites, deletesData } = preview;
   for (const warning of warnings) printNote(`warning: ${warning}`);
-  // A refusal comes back from the engine with its hints, unless an earlier drill removes its cause.
+  // Do not print refusals here. The engine repeats them with hints at run time, unless an earlier drill has removed their
+  // cause.
   if (refusals.length === 0) printNote(...describeOutlook(preview), ...hintsFor(preview));
   const allowCommands = hasCommands(preview);
   const question = `Allow the commands of ${preview.name}?`;

@@ -83,7 +83,7 @@ export const drillCommands = [
     about: 'run one or more drills in sequence; exit with code 0 only if all pass',
     args: drillArgument,
     options: runOptions,
-    // A step may run a command on any host, and its guard needs the state of the clusters there.
+    // A step may run a command on any host, and its safety check needs the state of all clusters on that host.
     isOnDemand: false,
     run: (given, client) => runDrills(client, [given.drill, ...given.more], given),
   }),

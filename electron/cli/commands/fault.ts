@@ -170,7 +170,10 @@ function addClients(text: string, before: readonly string[] = []): string[] {
   return clients;
 }
 
-/** Does not delay the healing of a fault that is known. */
+/**
+ * Asks the hosts for drill commands that are still active. Skips that if the `wanted` fault is already known, so that
+ * healing it is not delayed.
+ */
 async function findCommands(client: ReadOnlyClient, wanted?: string): Promise<void> {
   const { clusters } = await client.fleet.get();
   if (clusters.some(({ faults }) => faults.some(({ faultId }) => faultId === wanted))) return;
@@ -178,7 +181,7 @@ async function findCommands(client: ReadOnlyClient, wanted?: string): Promise<vo
   await client.drills.findCommands().catch(() => null);
 }
 
-/** "slow-disk". */
+/** The name of a fault kind on the command line, such as "slow-disk". */
 export function faultCommandName(kind: FaultKindName): string {
   return faultName(kind).toLowerCase().replaceAll(' ', '-');
 }

@@ -129,7 +129,7 @@ interface HistorySource {
   query(question: Omit<HistoryQuery, 'mean' | 'source'>): Promise<Pick<HistoryBatch, 'notice'>>;
 }
 
-/** OpenMetrics text has no place for warnings, so a small query of each cluster finds out what an export lacks. */
+/** Warnings about gaps in an export. OpenMetrics text cannot carry them, so a small query of each cluster finds them. */
 export async function gapNotices(history: HistorySource, period: Period): Promise<string[]> {
   const catalogue = await history.catalogue();
   const notices: string[] = [];
@@ -141,7 +141,7 @@ export async function gapNotices(history: HistorySource, period: Period): Promis
   return notices;
 }
 
-/** Where a name was reused, a former node or host keeps it only for its own time. Its id always finds it. */
+/** Resolves reused names in favour of the node or host that existed in `period`. The others can still be found by id. */
 export function catalogueInPeriod({ subjects, metrics }: HistoryCatalogue, period: Period): HistoryCatalogue {
   const taken = new Set(subjects.filter((one) => isPresentIn(one, period)).map(({ name }) => name));
   return {

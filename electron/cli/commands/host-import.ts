@@ -133,7 +133,7 @@ async function fromInventory(client: EngineClient, path: string, request: Reques
   const named = new Set(names);
   const isWanted = (one: { alias: string; groups: string[] }) =>
     named.has(one.alias) || wantedGroups.some((group) => isInGroup(one, group));
-  // Many inventories list the computer that runs Ansible. That is no failure, unless it was asked for.
+  // Many inventories list the computer that runs Ansible. Skipping it is a failure only if the user named it.
   const isPassedOver = ({ alias, failure }: SkippedHost) => failure.kind === 'notOverSsh' && !named.has(alias);
   const [wanted, unread] = [hosts.filter(isWanted), skipped.filter(isWanted)];
   noteSkipped(unread.filter(isPassedOver));
@@ -280,8 +280,8 @@ async function twinOf(client: EngineClient, host: HostView): Promise<HostView | 
 }
 
 /**
- * Equal for entries with different addresses that are the same login on the same machine. It includes the host name,
- * because copies of a disk image share the machine id.
+ * A key that is equal for the same login on the same machine, whatever the address. It includes the host name, because
+ * copies of a disk image share the machine id.
  */
 function machineOf({ hostId, facts }: HostView): string {
   return facts?.machineId ? [facts.machineId, facts.hostname, facts.user, facts.home].join('\n') : hostId;

@@ -206,7 +206,7 @@ function networkChangeOf(given: HostNetwork): NetworkChange {
   );
 }
 
-/** A line that concerns several hosts is reported once. */
+/** The warnings already printed, so that a configuration line that affects several hosts is reported only once. */
 const noted = new Set<string>();
 
 export function printHostWarnings(hosts: readonly ConfiguredHost[]): void {
@@ -238,7 +238,7 @@ export async function addAndTrustHost(client: EngineClient, addition: Addition):
   });
 }
 
-/** The options of `host add` that do the same as a remedy for a host of the fleet. */
+/** For each remedy that changes an existing host, the options of `host add` that have the same effect. */
 const WHEN_ADDING: Partial<Record<Remedy['kind'], readonly [lead: string, options: OptionOverrides]>> = {
   changeKeyFile: ['To use another key file', { '--key': 'FILE' }],
   changeUser: ['To log in as another user', { '--user': 'USER' }],

@@ -142,7 +142,7 @@ on which you run the command is never rebooted.`,
       const fleet = await client.fleet.get({ follow: null });
       const { hostId, name } = findHost(fleet, given.host);
       checkConfirmedName(given, name);
-      // The engine refuses a host that a cluster still uses, and says what to do. There is nothing to confirm then.
+      // Do not ask for confirmation if a cluster still uses the host: the engine refuses the removal and says what to do.
       const isUsed = fleet.clusters.some(
         ({ lifecycle, nodes }) => lifecycle !== 'destroying' && nodes.some((node) => node.hostId === hostId),
       );

@@ -12,8 +12,8 @@ const MORE_STEPS = 'There are more steps than fit here. To list all of them: --d
 const MORE_UNKNOWN = 'Some facts are not known. To list them with all evidence and findings: --details';
 
 /**
- * The title, a node that is still down, the main cause, its next step, the main change and the names of all other
- * findings are always shown. The rest is added while it fits. `incidents`: the cluster's.
+ * Always shows the title, a node that is still down, the main cause, its next step, the main change and the names of
+ * all other findings. Adds the rest while it fits on the screen. `incidents`: the cluster's incidents.
  */
 export function incidentSummary(
   explanation: IncidentExplanation,
@@ -57,13 +57,13 @@ export function incidentSummary(
     if (rows > SCREEN.rows) shown[title] = before;
   };
   for (const one of down) add('Still down', one);
-  // Another cause says more than the same cause on another host.
+  // Add each distinct cause first, because it is more informative than the same cause on another host.
   for (const same of byTitle(reasons).values()) add('Causes', same.slice(0, 1).map(headOf));
   // The problem does not end until the main cause is fixed on every host.
   for (const one of todo) if (one.cause === reasons[0]?.cause) add('What to do', todoLines(one));
   add('Effect', figures.slice(0, 2).map(figureLine));
   for (const cause of causes) add('Causes', [cause]);
-  // A mass deletion is only in the timeline.
+  // Add the timeline, because a mass deletion appears nowhere else.
   add('Timeline', timeline.filter(({ kind }) => kind !== 'event').map(timelineLine));
   add('Clients', clients.slice(0, 1));
   for (const change of changes.slice(0, 3)) add('What changed', [change]);

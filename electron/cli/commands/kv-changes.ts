@@ -88,7 +88,7 @@ export const keyChangeCommands = [
       const period = from === undefined ? null : periodFromOptions({ from, to: to ?? 'now' });
       const toUnixMs = to === undefined ? null : (period?.toUnixMs ?? parseTimeOption('--to', to));
       const fromUnixMs = period?.fromUnixMs ?? null;
-      // The list shows seconds, and an end that is copied from a line includes that line.
+      // The list shows whole seconds. Include all of the last second, so that a time copied from a line includes that line.
       const end = toUnixMs !== null && toUnixMs % 1000 === 0 ? toUnixMs + 999 : toUnixMs;
       return { prefix: parseKey(prefix), match: parsePatterns(match), fromUnixMs, toUnixMs: end, by, onlyDeletions };
     },
@@ -98,7 +98,7 @@ export const keyChangeCommands = [
       const order = { ...where, ...filter, upTo, limit: given.count };
       const ask = (archive?: ArchiveAccess) =>
         readWithAdvice(client, where.clusterId, () => client.kv.changes({ ...order, archive }));
-      // A plain listing of the latest changes should not wait for a replay.
+      // A plain listing of the latest changes skips the archived log at first, so that it does not wait for a replay.
       const isPlain = [given.from, given.to, given.revision, given.identity].every((one) => one === undefined);
       let list = await ask(isPlain ? undefined : where.archive);
       if (list.changes.length === 0 && list.unread?.archivedUpTo) list = await ask(where.archive);
@@ -151,13 +151,14 @@ It is safe to run the command again.`,
       await requirePatterns(client, { clusterId, ...question });
       const preview = await callWithAdvice(client, clusterId, () => client.kv.previewUndo({ clusterId, ...question }));
       const { plan, tallies, change } = preview;
-      // With --seen, run anyway: that finds the previous run's revisions, which are needed to reverse it.
+      // With --seen, run even if nothing is left to write. The run finds the previous run's revisions, which are needed to
+      // reverse the undo.
       if (plan.total === 0 && !(given.yes && question.seen !== null))
         return printResult(given, { tallies, revisions: [], undoCommand: null }, withoutWrites(preview));
       const { target } = question;
       const time = target.kind === 'since' ? { '--to': exactly(target.atUnixMs) } : {};
       const pinned = { ...time, '--seen': String(plan.seen) };
-      // Typed again a little later, "10m" may lie after the mistake and before its undo.
+      // A relative time moves: when the command is repeated, "10m" may fall between the mistake and its undo.
       const hasMoved = preview.coversUndo && isRelativeTime(given.to ?? '');
       if (hasMoved && given.yes)
         printNote(`"${given.to}" refers to a different time on each run, so --yes is ignored here.`);
@@ -197,7 +198,10 @@ function parsePatterns(patterns: string[] = []): string[] {
   return patterns;
 }
 
-/** The engine of an older console would ignore the patterns and select all keys. It lacks this call too. */
+/**
+ * Refuses patterns if the engine is too old: it would ignore them and select all keys. Such an engine also lacks
+ * `archiveProgress`.
+ */
 async function requirePatterns(client: EngineClient, { clusterId, match }: { clusterId: string; match: string[] }) {
   if (match.length === 0) return;
   await client.kv.archiveProgress({ clusterId }).catch((error: unknown) => {
@@ -237,7 +241,7 @@ function describe(change: ListedChange): string {
   return `Revision ${revision} ${changeText(change)} ${keys}${made}.`;
 }
 
-/** Throws CommandFailure if no key is already in its earlier state, and none can be reverted. */
+/** The output of an undo with nothing to write. Throws CommandFailure if all of its keys had to be skipped. */
 function withoutWrites({ title, tallies, notes = [], warnings }: UndoPreview): () => string[] {
   const same = tallies.same.count;
   if (same === 0 && skippedKeyCount(tallies) > 0)

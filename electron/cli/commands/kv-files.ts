@@ -156,7 +156,7 @@ async function save(parts: AsyncGenerator<ExportPart>, path: string): Promise<Pi
       last = part.value;
     }
     await file.sync();
-    // Some file systems have no links. Unlike renaming, linking overwrites nothing.
+    // Prefer a hard link, which never overwrites a file. Fall back to renaming on file systems without links.
     await link(aside, path).catch(async (error: NodeJS.ErrnoException) => {
       if (error.code === 'EEXIST') throw new UsageError(`${path} already exists. Choose another name`);
       await rename(aside, path);

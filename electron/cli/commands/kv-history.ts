@@ -120,7 +120,7 @@ export const keyHistoryCommands = [
         seenRevision,
         why: given.why ?? null,
       };
-      // Without these options, a second run would undo the first.
+      // Pin these options for a rerun. Without them, a second run would undo the first.
       setRerunOptions(client, pinned);
       const written = await callWithAdvice(client, at.clusterId, () => client.kv.restore(order)).catch(
         (error: unknown) => {

@@ -144,7 +144,10 @@ async function rowsUpTo<Row>(
   }
 }
 
-/** Keys of locks have the id without its leading zeros. JSON and some clients have it in decimal, which is too long for hex. */
+/**
+ * Accepts an id in hex, also without leading zeros as in lock keys, or in decimal as in JSON and some clients. A
+ * decimal id is recognized by being too long for hex.
+ */
 function parseLease(id: string): string {
   const hex = /^(?:0x)?([0-9a-f]{1,16})$/i.exec(id)?.[1];
   if (hex !== undefined) return hex.toLowerCase().padStart(16, '0');

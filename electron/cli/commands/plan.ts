@@ -117,7 +117,7 @@ async function apply(client: EngineClient, name: string, given: CommandArgs<type
     const result = { changes: plan.changes, plan };
     if (plan.changes > 0 || existing.lifecycle !== 'provisioned')
       await requireConsent(given, { mode: 'plan', show: () => printResult(given, result, () => describePlan(plan)) });
-    // Only the nodes know of members that an etcd client has added, and a new engine has not heard them yet.
+    // Only the nodes know about members that an etcd client has added, so wait until a new engine has heard from them.
     else if (!(await observedCluster(client, existing.clusterId)).hasUnrecordedMembers)
       return printResult(given, result, () => `Nothing to do: ${name} needs no changes.`);
   }
@@ -127,7 +127,7 @@ async function apply(client: EngineClient, name: string, given: CommandArgs<type
   const consent = existing && plan && (await confirmPlan(given, existing, plan));
   const { plan: hash = null, why = null } = given;
   const { operationId, clusterId } = await client.clusters.apply({ name, plan: hash, why, consent, acceptDowngrade });
-  // Without --plan: after some steps, the rest is a different plan.
+  // The command that resumes omits --plan, because the remaining steps form a plan with a different hash.
   const rest = commandLine(['cluster', 'apply', name, '--yes', ...(acceptDowngrade ? ['--allow-downgrade'] : [])]);
   const operation = await followOperation(client, operationId, rest);
   printOutcome(given, operation, { clusterId });

@@ -78,7 +78,7 @@ With --name and --hosts, the backup is restored into a new cluster with a new ID
 certificates. For a new cluster, --bump-revision 0 keeps the backup's revision and history. If
 a restore into a new cluster is interrupted, "cluster create" can also resume it, and does not
 need the backup file.`,
-    // The archive is compared with what the nodes of any cluster report.
+    // Connect to all clusters: the archived log is compared with what the nodes report, and they may be of any cluster.
     isOnDemand: false,
     prepare(given) {
       const target = restoreTargetOf(given);
@@ -100,7 +100,7 @@ need the backup file.`,
         return { path: replayed.path, name: replayed.name, pinned: absoluteTargetOptions(target, replayed) };
       };
       if (inPlace !== undefined) {
-        // A wrong name must not wait for a long replay.
+        // Check the name first, so that a wrong one fails before a long replay.
         const cluster = await storedCluster(client, name);
         checkConfirmedName(given, cluster.name);
         // The engine warns if the destination ends before what the nodes report as archived.

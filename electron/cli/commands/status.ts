@@ -91,7 +91,7 @@ function leaderOf({ nodes, leader, quorum }: ClusterView): string {
 function leaderLine(cluster: ClusterView): string {
   const { leader } = cluster;
   const ballot = leader && ` under ballot ${formatBallot(leader.ballot)}, by ${leader.believedBy} of ${leader.asked}`;
-  // Scripts find the leader by the label that was released.
+  // Piped output keeps the label of earlier releases, because scripts search for it.
   return `${isTerminal('stdout') ? 'leader' : 'believed leader'}: ${leaderOf(cluster)}${ballot ?? ''}`;
 }
 
@@ -154,7 +154,10 @@ function certificatesLine({ certificatesExpireAtUnixMs: expireAt }: ClusterView)
   return [`certificates: ${expireAt < Date.now() ? 'expired on' : 'valid until'} ${date}`];
 }
 
-/** Who reaches the node's client port: "3 of 3", then the paths that are not watched. null: nobody has tried. */
+/**
+ * How many probes reach the node's client port, such as "3 of 3", plus the number of unmonitored paths. null: no probe
+ * has run.
+ */
 function reachedBy({ clients }: ClusterView, memberSlot: number): string | null {
   const states = (clients?.paths ?? []).filter(({ to }) => to === memberSlot).map(({ state }) => state);
   const count = (isCounted: (state: ProbePathState) => boolean) => states.filter(isCounted).length;
@@ -272,7 +275,7 @@ function describeCluster(cluster: ClusterView): OutputLines {
     clientEndpointOf(node),
     conditionOf(node),
     node.sample === null ? null : formatBallot(node.sample.promised),
-    // A later sample must not put a follower ahead of its leader.
+    // Cap at the node's position when the leader was sampled, so that a later sample does not show it ahead of the leader.
     ...[node.sample?.decidedUpTo, node.sample?.appliedUpTo].map((slot) =>
       slot === undefined ? null : Math.min(slot, node.position?.slot ?? slot),
     ),

@@ -45,7 +45,7 @@ export async function abandonedDemoFolders(): Promise<DemoFolder[]> {
   return abandoned;
 }
 
-/** The path of the engine's socket is limited to about 100 bytes. The lab finds a short folder by itself. */
+/** Needs a short path, because the engine's socket path is limited to about 100 bytes. The lab picks its own short folder. */
 function parentFolder(): string {
   const preferred = realpathSync(tmpdir());
   return preferred.length <= MAX_PARENT_BYTES ? preferred : realpathSync('/tmp');

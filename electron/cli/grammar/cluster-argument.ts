@@ -1,4 +1,4 @@
-/** A command whose first argument is a cluster also takes it as `--cluster`, and does without it if there is only one. */
+/** Lets a command whose first argument is a cluster also accept `--cluster`, or no cluster at all if the fleet has only one. */
 import { type Command, Option } from 'commander';
 
 /** Afterwards, the command's action sees the cluster as its first argument, or undefined if none was named. */
@@ -6,7 +6,7 @@ export function relaxClusterArgument(command: Command): void {
   const [cluster, ...others] = command.registeredArguments;
   const hasOption = (flag: string) => command.options.some(({ long }) => long === flag);
   if (cluster?.name() !== 'cluster' || hasOption('--cluster')) return;
-  // Otherwise `cluster destroy $UNSET --yes` would destroy the only cluster.
+  // `--yes` requires the name. Otherwise `cluster destroy $UNSET --yes` would destroy the only cluster.
   const mustBeNamedWithYes = cluster.required && others.length === 0 && hasOption('--confirm');
   const required = others.filter((one) => one.required);
   command.usage(command.usage().replace('<cluster>', '[cluster]'));

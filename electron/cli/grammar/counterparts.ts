@@ -111,7 +111,7 @@ export const objectNames = new Map(
   }),
 );
 
-/** A verb on the left may mean those on the right. Unlike a synonym, it is too vague to be run. */
+/** Typed verbs, and the verbs that they may mean. Unlike synonyms, these are too vague to run, so they are only suggested. */
 export const similarVerbs: readonly (readonly [typed: string, meant: string])[] = [
   ['new make register setup take', 'add create'],
   ['drop forget unregister deregister teardown', 'delete del remove destroy'],
@@ -136,7 +136,7 @@ export const similarVerbs: readonly (readonly [typed: string, meant: string])[] 
   ['usage du count stat', 'sizes'],
 ];
 
-/** A flag on the left is answered with the first option on the right that the command has. */
+/** For an unknown flag on the left, suggest the first option on the right that the command has. */
 export const similarOptions: readonly (readonly [typed: string, meant: string])[] = [
   ['-y|--force', '--yes'],
   ['-c', '--cluster'],

@@ -67,7 +67,10 @@ function phrasesOf(program: Command): Phrase[] {
   return phrases;
 }
 
-/** What the words may mean, with a score. Two similar words outweigh an exact one, and a whole word its parts. */
+/**
+ * Scores the possible meanings of the words. Two similar words outscore one exact word, and a hyphenated word outscores
+ * its parts.
+ */
 function meaningsOf(words: readonly string[]): Map<string, number> {
   const similar = similarVerbs
     .filter(([typed]) => typed.split(' ').some((one) => words.includes(one) || words.includes(`${one}s`)))
@@ -95,7 +98,7 @@ export function unknownCommandAdvice(
   const parts = word.split('-').filter((one) => one === word || !FILLERS.has(one));
   // In etcdctl, these verbs are followed by a key, even if that key is named "cluster".
   const isKeyNext = ['put', 'del'].includes(word) || group.name() === 'kv';
-  // A verb may be followed by a name, whose parts mean nothing.
+  // Split the second word only after an object. After a verb it may be a name, whose parts mean nothing.
   const next = isKeyNext ? [] : [second, ...(isObject(word) ? second.split('-') : [])];
   const isViewing = isTop && ['get', 'list', 'show', 'describe'].includes(word);
   const object = next.find((one) => isObject(one) || (isViewing && listedAlone.has(singular(one))));
@@ -112,7 +115,7 @@ export function unknownCommandAdvice(
     if (subject === undefined) return isWhole;
     if (!required.some((one) => terms.includes(one))) return false;
     if (!isWhole && REMOVAL.test(line.replace(/\{.*/, ''))) return false;
-    // An object with an unknown verb is answered like the object alone.
+    // An object with an unknown verb gets the same suggestions as the object alone.
     if (isTop) return unknown.some(has) || words.length === 1;
     if (line.startsWith(commandPathOf(group).join(' '))) return unknown.some(has);
     return isWhole && (words[0] ?? []).includes(singular(group.name()));

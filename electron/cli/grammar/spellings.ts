@@ -5,7 +5,7 @@
 import type { Command } from 'commander';
 import { subcommand } from '../command.ts';
 
-/** A word on the left means the first word on the right that its group of commands has. */
+/** A typed verb on the left is replaced by the first verb on the right that exists in the command group. */
 const verbs: readonly (readonly [typed: string[], meant: string[]])[] = [
   [
     ['delete', 'del', 'rm', 'remove'],
@@ -24,7 +24,7 @@ const verbs: readonly (readonly [typed: string[], meant: string[]])[] = [
   [['config'], ['configure']],
 ];
 
-/** A flag that a command does not have means the flag in the same row that it has. */
+/** Each row lists synonyms. A flag that a command lacks is replaced by the synonym that the command has. */
 const synonymousOptions = [
   ['--lines', '--tail'],
   ['--count', '--limit'],
@@ -80,7 +80,7 @@ function commandMeant(program: Command, group: Command, word: string): Command |
       .get([...commandPathOf(group), name].join(' '))
       ?.split(' ')
       .reduce<Command | undefined>((above, part) => above && subcommand(above, part), program);
-  // At the top, "get" and "show" are followed by an object, and do not mean the status.
+  // Skip synonyms at the top level, where "get" and "show" are followed by an object and do not mean "status".
   const readings = wordVariants(word).slice(0, group === program ? 2 : undefined);
   return readings.map((name) => subcommand(group, name) ?? elsewhere(name)).find(Boolean);
 }
@@ -126,7 +126,8 @@ export function isUnknownOption(command: Command, words: readonly string[], at: 
 }
 
 function respellOptions(command: Command, words: readonly string[]): string[] {
-  // `kv undo` has only `--to`: going back to a time undoes the changes since then.
+  // `--since` and `--until` mean the first and second time option. `kv undo` has only `--to`, which undoes the changes
+  // since that time.
   const times = ['--from', '--to'].filter((flag) => command.options.some(({ flags }) => flags === `${flag} <time>`));
   const meant = (flag: string) =>
     times[['--since', '--until'].indexOf(flag)] ??

@@ -14,7 +14,7 @@ import { ConnectCard, UserCertificateDialog } from './connect-card.tsx';
 import { type AccessChangeDraft, AccessChangeDialog } from './access-change-dialog.tsx';
 import { RolesCard, UsersCard } from './user-cards.tsx';
 
-/** Clients can change users and roles too. */
+/** The polling interval. Polling is needed because clients can also change users and roles. */
 const AGAIN_MS = 10_000;
 
 export function AccessTab({ cluster }: { cluster: ClusterView }) {

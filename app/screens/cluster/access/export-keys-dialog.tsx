@@ -13,7 +13,7 @@ import { useForm } from '../../../ui/use-form.ts';
 export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
   const [isDownloaded, setDownloaded] = useState(false);
   const { clusterId } = cluster;
-  // A page cannot see whether a download was cancelled or has failed.
+  // The operator confirms that the file was saved, because a page cannot detect a cancelled or failed download.
   const noting = useMutation(calls.clusters.noteKeysSaved.mutationOptions({ onSuccess: onClose }));
   const blank = { passphrase: '', again: '' };
   const form = useForm(blank, ({ passphrase, again }, reject) => {

@@ -61,7 +61,7 @@ function Renew(props: ClusterDialogProps) {
   );
 }
 
-/** `isHeld`: the replacement was asked to pause, and would otherwise run to completion. */
+/** `isHeld`: the CA replacement was started with a request to pause. Without that request it runs to completion. */
 function Finish({ isHeld, ...props }: ClusterDialogProps & { isHeld: boolean }) {
   const [finish, setFinish] = useState(false);
   return (

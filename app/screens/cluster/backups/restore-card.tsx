@@ -26,7 +26,7 @@ import { formatCount, formatTimestamp } from '../../../words/format.ts';
 import { SetAsideDataList } from './set-aside.tsx';
 import { useScheduledBackups } from './use-backups.ts';
 
-/** A command may rehearse a restore while the page is open. */
+/** The polling interval. The command line may rehearse a restore while the page is open. */
 const REFRESH_MS = 30_000;
 
 export function RestoreCard({ cluster }: { cluster: ClusterView }) {

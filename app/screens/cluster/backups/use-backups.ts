@@ -5,11 +5,11 @@ import { describeBackupSettings, describeCopies } from '../../../../electron/con
 import { isRunning, useOperations } from '../../../live/operations.ts';
 import { calls, refetchOnChange } from '../../../state/calls.ts';
 
-/** Files may be moved or deleted at any time. */
+/** The polling interval. Backup files may be moved or deleted at any time. */
 const RECHECK_MS = 60_000;
-/** A backup's further copies appear a little after it, and so does each archived segment. */
+/** The base polling interval. A backup's additional copies and the archived segments appear after a short delay. */
 const SCHEDULED_AGAIN_MS = 30_000;
-/** Each day of log has thousands of archived segments to list. */
+/** Added to the polling interval for each day of archived log, because each day has thousands of segments to list. */
 const MORE_FOR_EACH_DAY_MS = 20_000;
 
 /** The backups that the nodes have taken, and the periods that their destination can restore. */

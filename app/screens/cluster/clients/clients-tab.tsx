@@ -97,7 +97,7 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
 function useTraffic(question: TrafficQuery) {
   const live = question.period === undefined && { refetchInterval: AGAIN_MS, placeholderData: keepPreviousData };
   const { data = null, error } = useQuery({ ...calls.clients.traffic.queryOptions({ input: question }), ...live });
-  // After a failure, the answer before it is out of date.
+  // After a failed request, drop the previous report, which is out of date.
   return { report: error === null ? data : null, failure: error };
 }
 
@@ -121,7 +121,7 @@ function Lists({ report, clusterId }: { report: TrafficReport; clusterId: string
   );
 }
 
-/** Adds the requests per second, in which a limit is set. */
+/** Adds a column with requests per second, the unit in which limits are set. */
 function withRates(table: ClientTable, { clients, fromUnixMs, toUnixMs }: TrafficReport): ClientTable {
   const column = table.headers.indexOf('requests') + 1;
   const rates = clients.map((client) =>

@@ -58,7 +58,7 @@ export function KeysView({ onShown, ...source }: DataSource & { onShown: (shown:
     { clusterId, prefix: asked, delimiter, ...reading, ...(revision !== null && { archive }) },
     search,
   );
-  // The list keeps its revision until it is read again. After a failure it may be gone.
+  // The list stays at the revision at which it was read. After a failure, that revision may no longer be available.
   const listed = revision ?? (keys.error === null ? keys.read?.revision : null) ?? null;
   useLayoutEffect(() => {
     onShown({ prefix, revision: listed, isFiltered });

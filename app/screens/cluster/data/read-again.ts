@@ -11,8 +11,8 @@ export function refetchKeyData(): void {
 }
 
 /**
- * For `refetchInterval`. A query that has never had an answer forgets its error when it asks again, so it is not
- * repeated: the explanation would vanish each time.
+ * For `refetchInterval`. It does not poll a query that has failed and has no data: each refetch would clear the error,
+ * and the error message would vanish.
  */
 export function refetchEvery(ms: number): (query: { state: { data: unknown; error: Error | null } }) => number | false {
   return ({ state }) => (state.data === undefined && state.error !== null ? false : ms);

@@ -52,7 +52,7 @@ export function useKeys(wanted: Wanted, search: KeySearchInput): KeyListState {
   const entries = useMemo(() => ([] as KeyEntry[]).concat(...(data?.pages ?? []).map((page) => page.entries)), [data]);
   const [first, ...later] = data?.pages ?? [];
   const keys = later.reduce((sum, page) => sum + (searching === null ? 0 : page.keys), first?.keys ?? 0);
-  // This value changes after each page, so that a list whose end is still in sight asks for the next one.
+  // This value changes after each page, so that the list requests the next page if its end is still visible.
   const loaded = hasNextPage && !isFetching && error === null ? data : undefined;
   const more = useCallback(() => {
     if (loaded !== undefined) void fetchNextPage({ cancelRefetch: false });

@@ -84,7 +84,8 @@ export function VirtualList(props: {
       {rows.map(({ index, start }) => (
         // oxlint-disable-next-line jsx-a11y/click-events-have-key-events, jsx-a11y/interactive-supports-focus -- the list handles focus and keys
         <div
-          // The key is the row's position on the screen, so that fast scrolling changes texts and builds no new rows.
+          // The React key is the row's position on the screen, so that fast scrolling reuses rows instead of creating new
+          // ones.
           key={index - first}
           id={`${id}-${index}`}
           // oxlint-disable-next-line jsx-a11y/prefer-tag-over-role -- as above

@@ -48,7 +48,8 @@ export default function DrillEditor(props: {
       editorStyle,
 
       EditorView.lineWrapping,
-      // In rich text, Chromium gives what replaces a selection a style attribute, which the policy blocks and reports.
+      // Use plain text: in rich text, Chromium adds a style attribute to text that replaces a selection, which violates the
+      // content security policy.
       EditorView.contentAttributes.of({ 'aria-label': 'Drill file', tabindex: '0', contenteditable: 'plaintext-only' }),
       EditorView.updateListener.of(({ docChanged, state }) => docChanged && onChange(state.doc.toString())),
     ];

@@ -13,7 +13,7 @@ import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { formatCount } from '../../../words/format.ts';
 import { ExpectationsTable, VerdictBadge } from './parts.tsx';
 
-/** Older figures are shown as the last known ones. */
+/** Figures older than this are shown as last known, not as current. */
 const CURRENT_MS = 3000;
 
 export function DrillRunView(props: {
@@ -27,7 +27,7 @@ export function DrillRunView(props: {
   const { data: report = null } = useQuery(
     calls.drills.report.queryOptions({ input: hasEnded ? { operationId } : skipToken }),
   );
-  // The tray would repeat the verdict.
+  // Hide the operation from the tray, which would repeat the verdict.
   useWatchedOperation(report === null ? '' : operationId);
   return (
     <div className="grid gap-3">

@@ -19,7 +19,7 @@ import { useDrillValidation } from './use-check.ts';
 const DrillEditor = lazy(() => import('./drill-editor.tsx'));
 
 const SOURCE = 'The drill';
-/** Short enough to be read aloud. */
+/** Random seeds stay below this, so that they are short enough to read aloud. */
 const RANDOM_SEEDS = 1_000_000;
 
 export interface OpenedDrill {
@@ -34,7 +34,7 @@ export function DrillWorkspace(props: { cluster: ClusterView; opened: OpenedDril
   const { cluster, opened } = props;
   const { key, original } = opened;
   const [text, setText] = useState(opened.text);
-  /** Counts the texts that did not come from the editor. */
+  /** Counts how often the text was replaced from outside the editor. */
   const [replacements, setReplacements] = useState(0);
   const inEditor = useRef(text);
   const [randomSeed] = useState(() => Date.now() % RANDOM_SEEDS);
@@ -52,7 +52,7 @@ export function DrillWorkspace(props: { cluster: ClusterView; opened: OpenedDril
       onSuccess: async (saved) => {
         await relist();
         const typed = getDrillDraft(key)?.text ?? saved.text;
-        // What was typed meanwhile stays a draft.
+        // Text that was typed during the save stays a draft.
         if (typed !== saved.text && saved.name !== key) return;
         setDraft(key, null);
         if (typed !== saved.text) setDraft(key, typed, saved.text);
@@ -81,8 +81,8 @@ export function DrillWorkspace(props: { cluster: ClusterView; opened: OpenedDril
     edit(original.text);
     setReplacements(replacements + 1);
   };
-  // Another window or the command line has changed the drill. `opened.text` lags behind the typing, so it counts only
-  // while it is current.
+  // Loads changes that another window or the command line has made to the drill. `opened.text` lags behind the typing, so
+  // it is ignored unless it matches the stored text.
   const followOthers = useEffectEvent((given: string) => {
     const next = getDrillDraft(key)?.text ?? original?.text;
     if (next !== given || next === inEditor.current) return;

@@ -18,9 +18,9 @@ import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Collapsible } from '../../../ui/collapsible.tsx';
 import { ExpectationsTable, DrillStepsTable, VerdictBadge } from './parts.tsx';
 
-/** Each prediction starts a program, so it waits longer than the check. */
+/** The debounce delay. It is longer than for the drill's validation, because each prediction starts a process. */
 const TYPING_MS = 400;
-/** A chart of fewer seconds tells nothing. */
+/** A chart with fewer one-second bars than this is not informative. */
 const MIN_BARS = 5;
 
 /** `isValid` null: the text is not checked yet. */

@@ -188,7 +188,7 @@ const shortcuts = [
   ['cutClients', Unplug],
 ] as const;
 
-/** The most common faults of a single node need no choice of a kind. */
+/** Buttons for the most common single-node faults, so that the operator need not select a kind first. */
 function NodeShortcuts({ cluster: { clusterId }, form, node: { nodeId, name } }: FormProps & { node: NodeView }) {
   const target = { clusterId, nodeId, nodeIds: [nodeId], clients: [], ttlMs: form.ttlMs };
   return shortcuts.map(([kind, Icon]) => (

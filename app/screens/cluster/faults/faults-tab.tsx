@@ -17,7 +17,7 @@ const PREVIEW_DELAY_MS = 200;
 
 export function FaultsTab({ cluster }: { cluster: ClusterView }) {
   const form = useFaultForm(cluster);
-  // The commands of other consoles' drills then arrive with the cluster's faults.
+  // This call makes the engine include the commands of other consoles' drills in the cluster's faults.
   useQuery(calls.drills.findCommands.queryOptions());
   const { consequence, failure } = useActionPreview(form.linkAction, PREVIEW_DELAY_MS);
   const shown = useLastNonNull(consequence);

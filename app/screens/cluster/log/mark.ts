@@ -14,7 +14,7 @@ export type SlotMarkKind =
   | 'unknown'
   | 'none';
 
-/** The mark of a command depends on how far the node is. No-ops and stop entries have their own marks. */
+/** A command's mark shows whether the node has accepted, decided or applied it. No-ops and stop entries have their own marks. */
 export function slotMarkOf(cell: SlotCell, { frontiers }: AcceptorView): SlotMarkKind {
   if (cell.state !== 'value') return cell.state;
   if (cell.kind !== 'command') return cell.kind;

@@ -207,7 +207,7 @@ function useDrag(onMove: (bySlots: number) => void, onChoose: (slot: number) => 
   };
 }
 
-/** One slot: whether it is chosen, and its state on each node. */
+/** The DOM id of a slot's column. */
 const slotOptionId = (slot: number) => `slot-${slot}`;
 
 const SlotColumn = memo(function SlotColumn(props: {

@@ -26,7 +26,7 @@ export function KeyFigures({ cluster }: { cluster: ClusterView }) {
   );
 }
 
-/** Shows the node with the lowest quota. Without a setting, that is what its host can spare. */
+/** Shows the node with the lowest quota. If no quota is configured, a node's quota is the memory that its host can spare. */
 function Quota({ cluster, href }: FigureProps) {
   const uses = cluster.nodes.flatMap(({ sample }) => {
     const { bytes = 0, quotaBytes = null } = sample?.store ?? {};

@@ -17,7 +17,7 @@ const IRREVERSIBLE =
 export function SettingsTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId, lastApplied: applied = cluster } = cluster;
   const notApplied = pendingSettingsOf(cluster);
-  // Without the key of the other authority, a replacement can only be finished.
+  // Without the other CA's key, a CA replacement can be finished but not abandoned.
   const mustFinish = cluster.keys?.replacement === 'keepsFormer' || cluster.keys?.replacement === 'superseded';
   const mayAbandon =
     cluster.lifecycle === 'destroying'

@@ -12,7 +12,7 @@ import { TimeAgo } from '../../../ui/figures.tsx';
 
 const REFRESH_MS = 5000;
 
-/** Links to the incident that the headline describes. Some problems open no incident, and none opens at once. */
+/** Links to the incident that the headline describes, if any. Incidents open after a delay, and not for every problem. */
 export function OpenIncident({ cluster: { clusterId, symptomKeys } }: { cluster: ClusterView }) {
   const open = useStore(incidentsStore).filter(({ endedAtUnixMs }) => endedAtUnixMs === null);
   const [incident] = (symptomKeys ?? []).flatMap((key) =>

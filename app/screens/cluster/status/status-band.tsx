@@ -39,7 +39,7 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
   const outage = useOutage(cluster);
   const recommended = useEngineConnected() ? recommendedActionFor(cluster) : NO_RECOMMENDED_ACTION;
   const { level } = health;
-  // An election is brief, and is not an emergency.
+  // An election is brief, so it does not get the colour of an outage.
   const wash =
     outage === null
       ? recommended.cause === null && cluster.change?.state !== 'blocking'

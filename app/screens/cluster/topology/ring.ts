@@ -20,7 +20,7 @@ export function ringPosition(index: number, count: number, outside = 0): RingPoi
   return { x: RING_WIDTH / 2 + (124 + outside) * Math.cos(angle), y: middle + (reach + outside) * Math.sin(angle) };
 }
 
-/** The keys to group by. The first has the most groups. */
+/** The label keys by which nodes can be grouped, the key with the most groups first. */
 export function groupingKeys(nodes: readonly Labelled[]): string[] {
   return labelKeysOf(nodes).sort((a, b) => groupByLabel(nodes, b).length - groupByLabel(nodes, a).length);
 }

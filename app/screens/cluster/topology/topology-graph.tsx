@@ -228,7 +228,7 @@ function LabelBand(props: {
   const { value, at, count, radius } = props;
   const [first = 0] = at;
   const path = [first, ...at].map((index) => ringPosition(index, count)).map(({ x, y }) => `${x} ${y}`);
-  // Beside a node, the name leaves room for that node's caption.
+  // If the group's name falls beside a node, it moves further out to leave room for that node's caption.
   const name = ringPosition(
     first + (at.length - 1) / 2,
     count,

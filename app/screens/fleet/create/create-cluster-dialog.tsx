@@ -7,7 +7,7 @@ import { useHosts } from '../../../live/fleet.ts';
 import { defaultVoters } from '../host-choice.tsx';
 import { ClusterFormView, useClusterForm } from './cluster-form-view.tsx';
 
-/** `chosen`: the hosts from which the first selection is made. */
+/** `chosen`: the candidate hosts from which the default voters are picked. */
 export function CreateClusterDialog({ chosen, onClose }: { chosen: readonly string[]; onClose: () => void }) {
   const hosts = useHosts();
   const form = useClusterForm(defaultVoters(chosen));

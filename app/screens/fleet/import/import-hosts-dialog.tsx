@@ -52,7 +52,7 @@ export function ImportHostsDialog(props: {
       verb={`Import ${plural(chosen.length, 'host')}`}
       formButton={{ label: 'Type an address instead…', variant: 'ghost', onClick: props.onAdd }}
       order={chosen.length === 0 ? null : chosen}
-      // A host that does not answer must not keep the keys of the others from being confirmed.
+      // Do not await the result: a host that does not answer must not delay confirming the other hosts' keys.
       run={async (wanted) => adding.mutate(wanted)}
       renderResult={() => (
         <>

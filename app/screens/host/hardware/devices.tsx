@@ -15,7 +15,10 @@ import { Table } from '../../../ui/table.tsx';
 import { SectionCard } from './section-card.tsx';
 
 const tones = { ok: 'text-dim', unknown: 'text-dim', warn: 'font-medium text-warn', bad: 'font-medium text-bad' };
-/** A line down from the layer above, and one across to this layer. The last member ends the first line. */
+/**
+ * Tree lines: a vertical line from the parent layer, and a horizontal line to this layer. The vertical line ends at the
+ * last child.
+ */
 const BRANCH =
   'relative ml-2 pl-4 before:absolute before:top-0 before:left-0 before:h-full before:border-l before:border-edge last:before:h-3.5 after:absolute after:top-3.5 after:left-0 after:w-3 after:border-t after:border-edge';
 

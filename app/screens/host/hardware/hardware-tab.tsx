@@ -73,7 +73,7 @@ function inWords({ corrected, uncorrected }: { corrected: number; uncorrected: n
   return `${formatCount(corrected)} corrected, ${formatCount(uncorrected)} uncorrected`;
 }
 
-/** What the host's nodes read by themselves, and so can report while no console runs. */
+/** The hardware that the host's nodes monitor themselves, and can therefore report on while no console runs. */
 function NodeWatches({ details: { watches } }: { details: HostHealth }) {
   if (!watches?.length) return null;
   return (

@@ -82,7 +82,7 @@ function FillingDisks({ details }: { details: HostHealth | null }) {
   });
 }
 
-/** The findings with their next steps. The header says if there are none, or if the host does not respond. */
+/** The findings with their next steps. If there are none, or the host does not respond, the header says so instead. */
 function Findings({ health }: { health: HostHealthSummary | null }) {
   if (health === null || health.level === 'unknown' || health.reasons.length === 0) return null;
   return (

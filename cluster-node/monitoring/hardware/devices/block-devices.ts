@@ -78,7 +78,7 @@ async function arrayChain(
 ): Promise<DeviceStack> {
   const roles = await mapSequentially([...members], async ([member, chain]) => {
     const flags = (await readKernelFile(`${sys}/class/block/${name}/md/dev-${member}/state`)).split(',');
-    // md learns of a pulled drive at the next write.
+    // md notices a pulled drive only at the next write, so also check whether the drive still exists.
     return {
       chain: withLayerState(chain, flags.includes('faulty') ? 'failed' : undefined),
       isLost: flags.includes('in_sync') && lacksDrive(chain),

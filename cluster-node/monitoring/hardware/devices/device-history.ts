@@ -31,7 +31,7 @@ function withLostDrives(now: readonly StorageLayer[], before: readonly StorageLa
     const then = layer.state === 'missing' ? earlier(layer) : undefined;
     return then ? { ...layer, serial: then.serial, detail: then.detail } : { ...layer };
   });
-  // From the drives upwards, so that a lost drive goes under the array that had it.
+  // Work from the drives upwards, so that a lost drive is attached to the array that contained it.
   for (const layer of layers.toReversed()) {
     const then = earlier(layer);
     if (then === undefined) continue;
@@ -65,7 +65,8 @@ function lostDrives(
   now: readonly StorageLayer[],
   before: readonly StorageLayer[],
 ): StorageLayer[] {
-  // multipathd drops a lost path, and the rest looks whole. Paths share a serial number, and a boot renames them.
+  // multipathd drops a lost path, so the device looks healthy. Paths share a serial number and a reboot renames them, so
+  // compare their counts.
   if (kind === 'multipath')
     return before
       .filter((one) => !now.some(({ name }) => name === one.name))
@@ -99,7 +100,10 @@ function cardWithMemory(card: NetworkCard, before: readonly NetworkCard[], nowUn
   };
 }
 
-/** A card that dies leaves its bond. It counts as missing until the bond has as many legs again. */
+/**
+ * The kernel removes a dead card from its bond. The card counts as missing until the bond is back to its previous
+ * number of legs.
+ */
 function withLostLegs(now: readonly NetworkCard[], before: readonly NetworkCard[]): NetworkCard[] {
   const lost = [...Map.groupBy(now, ({ bond }) => bond)].flatMap(([bond, legs]) => {
     const then = bond === undefined ? [] : before.filter((card) => card.bond === bond);

@@ -54,7 +54,7 @@ export class DeviceMonitor {
   }
 
   async #keep(): Promise<void> {
-    // Progress alone is not worth a sync.
+    // Do not write and sync the file if only `progressRatio` has changed.
     const news = JSON.stringify(this.devices).replaceAll(/(?<="progressRatio":)[^,}]+/g, '');
     if (news === this.#keptText) return;
     this.#keptText = '';

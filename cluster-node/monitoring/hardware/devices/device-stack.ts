@@ -28,7 +28,7 @@ export function withLayerState([top, ...below]: DeviceStack, state: StorageLayer
   return [state === undefined || top.state === 'missing' ? top : { ...top, state }, ...below];
 }
 
-/** Whether a drive has vanished that no redundancy within the stack covers. */
+/** Whether the stack has lost a drive and has no redundancy to cover the loss. */
 export function lacksDrive(chain: DeviceStack): boolean {
   return chain.find(({ state }) => ['missing', 'degraded', 'rebuilding'].includes(state))?.state === 'missing';
 }

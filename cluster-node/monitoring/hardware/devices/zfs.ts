@@ -78,7 +78,7 @@ function chainsOf(rows: readonly Row[], sources: DeviceSources): Promise<DeviceS
     // A drive that was not found at import has only its GUID.
     if (/^\d+$/.test(name)) return missingDrive(name);
     if (!name.startsWith('/dev/')) return deviceStackOf({ kind: 'other', name, state });
-    // A drive with too many errors is called degraded.
+    // ZFS reports a drive with too many errors as degraded. Treat that drive as failed.
     const own = state === 'degraded' ? 'failed' : state;
     return withLayerState(
       await blockDeviceStack(await kernelNameOf(name, sources), sources),

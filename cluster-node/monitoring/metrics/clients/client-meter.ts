@@ -33,7 +33,7 @@ import { PresentedCertificates } from './presented-certificates.ts';
 import { TrafficWindow } from './traffic-window.ts';
 import { type ClientResourceUse, topResourceUsers } from '../../../shared/contract/clients/resource-use.ts';
 
-/** Five samples, with room for ticks that come early. */
+/** Five one-second samples, minus a margin for ticks that come early. */
 const WINDOW_MS = 4500;
 const MAX_NAME = 64;
 const MINUTE_MS = 60_000;
@@ -88,7 +88,7 @@ export class ClientMeter implements CallSink {
     const client = this.#window.add(call, outcome, nowMs);
     if (outcome === 'limited' || (outcome === null && !call.isDelivering)) return;
     if (call.isWrite) this.writes.take(outcome, nowMs, nowMs - call.startedAtMs);
-    // A console needs no user, so it may be served while no client is.
+    // Console calls need no login, so they may succeed while every client is refused. They do not count as client calls.
     const isClient = !isConsoleClient(call.who.client);
     if (outcome === null || outcome === 'ok' || outcome === 'rejected') {
       if (method.serves) client.standing.served(nowMs);

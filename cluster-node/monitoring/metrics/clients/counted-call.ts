@@ -7,7 +7,7 @@ import type { MethodMeter } from './method-meter.ts';
 
 /** A client that leaves after this long has given up waiting, whatever deadline it named. */
 const GIVEN_UP_MS = 1000;
-/** The client's clock started earlier than the node's. */
+/** A call that is cancelled after this share of its deadline has timed out: the client's timer started before the node's. */
 const DEADLINE_SHARE = 0.8;
 /** etcd gives these errors the gRPC code of another outcome. Like its clients, this table goes by the message. */
 const byError = new Map<string, CallOutcome>([
@@ -133,7 +133,7 @@ export class CountedCall {
 
   /** Only the first of `succeeded`, `failed` and `closed` counts. */
   succeeded(): void {
-    // The requests within the stream were counted.
+    // A bidirectional stream gets no outcome of its own, because its requests were already counted.
     this.#end(grpcCode.ok, this.method.type === 'bidi_stream' ? null : 'ok');
   }
 

@@ -52,7 +52,8 @@ export class LastCallTimes {
   }
 
   failed(kind: FailureKind, nowMs: number): void {
-    // Otherwise, one aborted handshake would revive a series of other refusals that has ended.
+    // A different kind of failure continues the series only after a short gap. Otherwise one aborted handshake would revive
+    // an ended series of refusals.
     const maxGapMs = kind === this.#lastKind ? SERIES_GAP_MS : CLIENT_GAVE_UP_MS;
     this.#lastKind = kind;
     if (this.#failingSinceMs === null || nowMs - (this.failedAtMs ?? nowMs) > maxGapMs) this.#failingSinceMs = nowMs;

@@ -9,7 +9,7 @@ const MAX_FAILING = 128;
 const MAX_REPORTED = 5;
 /** Calls that were under way succeed for this long after refusals have begun. */
 const OVERLAP_MS = 2000;
-/** An anonymous refusal is attributed to a regular client at that address that fell silent this recently. */
+/** An anonymous refusal is attributed to a regular client at the same address that went silent at most this long ago. */
 const JUST_BEFORE_MS = 10_000;
 const REGULAR_CALLS = 3;
 

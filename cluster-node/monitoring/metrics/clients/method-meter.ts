@@ -5,7 +5,10 @@ import { Histogram } from '../histogram.ts';
 /** gRPC's terms, as in the label `grpc_type`. */
 export type MethodType = 'unary' | 'server_stream' | 'bidi_stream';
 
-/** Success of these methods proves nothing: a node answers them in any state, or may still refuse the next call. */
+/**
+ * Success of these methods does not show that a client is served: a node answers them in any state, or may refuse the
+ * next call.
+ */
 const PROVING_NOTHING = new Set([
   'Maintenance/Status',
   'Cluster/MemberList',

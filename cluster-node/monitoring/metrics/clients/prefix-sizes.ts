@@ -28,7 +28,7 @@ export async function prefixSizes(machine: Pick<KeyValueMachine, 'walkSizes'>): 
   for (const { key, bytes } of machine.walkSizes()) {
     if (key !== null) {
       const prefix = prefixOfKey(key);
-      // Keys come in order, so most prefixes are complete when the next begins.
+      // Trimming loses little: keys come in order, so most prefixes are complete when the next one begins.
       if (!rows.has(prefix) && rows.size >= MAX_PREFIXES) trim();
       const row = rows.get(prefix) ?? { prefix, keys: 0, bytes: 0 };
       rows.set(prefix, row);

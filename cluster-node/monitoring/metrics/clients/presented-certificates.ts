@@ -109,7 +109,7 @@ export class PresentedCertificates {
   }
 }
 
-/** When the entry causes a warning, unless the certificate is presented again. */
+/** The time from which this certificate causes a warning, unless it is presented again. */
 function warnsAt({ validity: { isShortLived, dueAtUnixMs }, presentedAtUnixMs }: Entry): number {
   return isShortLived && presentedAtUnixMs < dueAtUnixMs ? Infinity : dueAtUnixMs;
 }

@@ -140,7 +140,7 @@ export class TrafficWindow {
   addConflict(conflict: ClientConflict): void {
     const key = conflictKey(conflict);
     const count = this.#conflicts.get(key)?.count ?? 0;
-    // A busy lock has many holders, which must leave room for the other kinds.
+    // A busy lock has many holders, so `heldLock` may fill only half of the table. The rest is for other kinds of conflict.
     const maxRows = conflict.kind === 'heldLock' ? MAX_TRAFFIC_ROWS : 2 * MAX_TRAFFIC_ROWS;
     if (count > 0 || this.#conflicts.size < maxRows)
       this.#conflicts.set(key, { ...conflict, count: count + conflict.count });

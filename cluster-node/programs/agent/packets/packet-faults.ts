@@ -39,7 +39,7 @@ const noteSchema = z.object({ fault: faultSchema, untilMs: z.number() });
 
 const queue = new KeyedQueue();
 
-/** One job at a time for each node, so that a list is never older than a change that was answered before it. */
+/** Runs one job at a time per node, so that a list of faults reflects every change that was answered before it. */
 function serially<A extends unknown[], T>(job: (node: NodeFolder, ...rest: A) => Promise<T>): typeof job {
   return (node, ...rest) => queue.run(node.nodeId, () => job(node, ...rest));
 }
@@ -59,7 +59,7 @@ async function inject(
   const text = nftTableText({ name: table, fault, ttlMs, sshPort: aim.sshPort, paths });
   const note = JSON.stringify({ fault, untilMs: hostClockMs() + ttlMs });
   const write = () => mkdir(folder, { recursive: true, mode: 0o700 }).then(() => writeFile(path, note, { flag: 'wx' }));
-  // A sweep may remove the folder while it is empty.
+  // Retry once, because a sweep may remove the folder while it is still empty.
   await write().catch(write);
   try {
     await loadNftRules(text);
@@ -151,8 +151,8 @@ async function portsOf({ nodeDir, nodeId }: NodeFolder): Promise<OwnPorts> {
 export type OwnPorts = NodeAddresses & { readonly peerPort: number; readonly clientPort: number };
 
 /**
- * Which packets a fault affects on this host. Another cluster here has other ports, or listens on other addresses.
- * A link's packets are matched where they arrive: TCP notices at once what its own kernel drops.
+ * Which packets a fault affects on this host. Other clusters on the host use other ports or addresses. A link's packets
+ * are matched on the receiving host, because TCP notices at once when its own kernel drops an outgoing packet.
  */
 export async function packetFlowsOf(
   fault: KernelFault,
@@ -197,7 +197,7 @@ async function loadNftRules(text: string): Promise<void> {
   await runNft([text]);
 }
 
-/** Adding the table first makes this succeed if another agent was faster. */
+/** Adds the table before deleting it, so that the command succeeds even if another agent has already deleted the table. */
 async function deleteNftTable(name: string): Promise<void> {
   await runNft([`add table inet ${name}; delete table inet ${name}`]);
 }

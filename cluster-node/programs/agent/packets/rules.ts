@@ -1,6 +1,6 @@
 /**
- * The table of nftables for one fault, as text. Every rule first looks up the one element of the set `lease`. The kernel
- * lets that element time out, and from then on no rule matches. No rule accepts anything, so a firewall stays as strict.
+ * Builds the nftables table for one fault. Every rule first looks up the only element of the set `lease`, so no rule
+ * matches once the kernel has expired that element. No rule accepts packets, so the host's firewall is never weakened.
  */
 import type { KernelFault } from '../../../shared/contract/faults/fault.ts';
 import { networkSchema } from '../../../shared/contract/faults/fault-traffic.ts';
@@ -24,7 +24,7 @@ export interface PacketTable {
 }
 
 const DROP = 'counter name hits drop';
-/** TCP resets are let through, because the other end uses them to reject. */
+/** Lets TCP resets through, because the other host rejects packets by sending resets. */
 const REJECT = 'tcp flags & rst == 0 counter name hits reject with tcp reset';
 
 function effectOf(fault: KernelFault): string {
@@ -40,7 +40,7 @@ function effectOf(fault: KernelFault): string {
       return `numgen random mod 10000 < ${Math.round(fault.lossRatio * 10_000)} ${DROP}`;
     case 'limitBandwidth':
     case 'limitClientBandwidth':
-      // The kernel joins packets up to 64 KiB, which would never pass a smaller burst.
+      // The kernel merges packets into units of up to 64 KiB, and a smaller burst would drop every such unit.
       return `limit rate over ${fault.bytesPerSecond} bytes/second burst 65536 bytes ${DROP}`;
     case 'dropLargePackets':
     case 'dropLargeClientPackets':

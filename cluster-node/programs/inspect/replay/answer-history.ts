@@ -57,7 +57,7 @@ function read(machine: KeyValueMachine, path: string, message: Buffer): Buffer {
     : Buffer.from(RangeResponse.encode(result.response).finish());
 }
 
-/** Skips the revisions that the store has. A missing revision would hide a write from an undo, so that is fatal. */
+/** Appends the revisions that the store does not have yet. A gap is fatal, because it would hide a write from an undo. */
 function append(store: MvccStore, changes: readonly TailChange[]): void {
   for (const [revision, own] of Map.groupBy(changes, (change) => change.revision)) {
     if (revision <= store.revision) continue;
@@ -77,7 +77,7 @@ function setLeases(store: MvccStore, alive: ReadonlySet<bigint>): void {
   for (const id of alive) ensureLease(store, id);
 }
 
-/** An undo only asks whether a lease exists. */
+/** Creates a placeholder for a missing lease. That is enough, because an undo only checks whether a lease exists. */
 function ensureLease({ leases }: MvccStore, id: bigint): void {
   if (leases.get(id) === undefined) leases.grant({ id, ttl: 0, renewedAt: 0 });
 }

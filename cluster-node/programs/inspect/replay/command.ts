@@ -32,7 +32,7 @@ export async function runHistoryCommand(): Promise<number> {
 async function begin<Job>(schema: z.ZodType<Job>) {
   const lines = createInterface(process.stdin)[Symbol.asyncIterator]();
   const job = parseLine(schema, String((await lines.next()).value));
-  // Nobody would delete the result after the engine has gone.
+  // Exit if the engine has gone, because nobody else would delete the result.
   process.stdout.on('error', () => process.exit(1));
   setNativeCrc32(crc32);
   let reportedAtMs = 0;
@@ -44,7 +44,7 @@ async function begin<Job>(schema: z.ZodType<Job>) {
   return { job, lines, onProgress };
 }
 
-/** A parser's message may quote the secret key. */
+/** Replaces the parser's error message, which may quote the secret key. */
 function parseLine<T>(schema: z.ZodType<T>, line: string): T {
   try {
     return schema.parse(JSON.parse(line));

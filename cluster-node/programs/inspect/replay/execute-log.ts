@@ -59,7 +59,7 @@ async function execute({ piece, bytes }: SegmentFile, { machine, apply, afterChu
     throw new Error('the running checksum differs after it, so it does not continue this log');
 }
 
-/** A failure of this computer says nothing about the file. */
+/** Returns what is wrong with the file. System errors and RangeErrors are rethrown: they are this computer's failures. */
 function reasonOf(error: NodeJS.ErrnoException): string {
   if (error.syscall !== undefined || error instanceof RangeError) throw error;
   return error.message;

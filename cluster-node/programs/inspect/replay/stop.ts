@@ -1,6 +1,6 @@
 /**
- * Finds a target among entries, and keeps the state at that point. The machine executes the entries after it too, so
- * that the checksum at the end of the segment covers the state that is kept.
+ * Finds the restore target among the log entries, and keeps the state at that point. The machine also executes the
+ * later entries, so that the checksum at the end of the segment verifies the kept state.
  */
 import type { Slot } from '../../../shared/contract/cluster/ballot.ts';
 import { isConfigurationValue } from '../../../shared/contract/cluster/configuration.ts';
@@ -26,7 +26,7 @@ export class ReplayStopCondition {
   readonly #machine: KeyValueMachine;
   readonly #target: RestoreTarget;
   #kept: ReplayState | null = null;
-  /** The first part of the entry after the kept state, if the target lies inside that entry. */
+  /** If the target lies inside the entry that follows the kept state, the part of that entry up to the target. */
   #part: Uint8Array | null = null;
 
   constructor(machine: KeyValueMachine, target: RestoreTarget) {
@@ -44,7 +44,7 @@ export class ReplayStopCondition {
     else if (isNear && target.kind === 'revision' && target.revision <= revision)
       this.#towardsRevision(slot, value, target.revision);
     else this.#machine.apply(slot, value);
-    // Wrong times were set back, so what seemed to be after the target is before it.
+    // A correction has set wrong timestamps back to before the target, so continue the search.
     if (target.kind === 'time' && lastUnixMs > target.atUnixMs && this.#machine.stamps.lastUnixMs <= target.atUnixMs)
       this.#goOn();
   }
@@ -72,7 +72,10 @@ export class ReplayStopCondition {
     if (this.isFound) this.#kept = stateOf(machine);
   }
 
-  /** Each node stamps its own commands, so a command without a revision may be dated after the next revision. */
+  /**
+   * Applies one entry towards a target time. Nodes stamp commands by their own clocks, so a command that creates no
+   * revision may be dated later than the next revision.
+   */
   #towardsTime(slot: Slot, value: Uint8Array, { atUnixMs, untilUnixMs }: { atUnixMs: number; untilUnixMs: number }) {
     const machine = this.#machine;
     const stampedAt = stampTimeOf(value);
@@ -99,7 +102,10 @@ function stateOf(machine: KeyValueMachine): ReplayState {
   return { view: machine.snapshot(), revision, keys, revisionAtUnixMs: stamps.of(revision)?.atUnixMs ?? null };
 }
 
-/** An expiry makes one revision per lease with keys. Returns its part up to `revision`; null if it ends earlier. */
+/**
+ * An expiry creates one revision for each lease that has keys. Returns the expiry cut off at `revision`, or null if it
+ * ends earlier.
+ */
 function partUpTo(machine: KeyValueMachine, { operation, ...envelope }: Command, revision: number): Uint8Array | null {
   if (operation.kind !== 'leaseEnd' || machine.revision + operation.request.length <= revision) return null;
   const { leases } = machine;

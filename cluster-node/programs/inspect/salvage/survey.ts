@@ -20,7 +20,7 @@ import { snapshotSlotOf } from '../../../storage/snapshot-store.ts';
 import { isDataLossError, listFileNames, openSalvagedLog, type SalvagedLog } from './salvaged-log.ts';
 
 const MAX_SHOWN = 50;
-/** The limit for each track. Older times date a log that ends early. */
+/** Maximum number of caught-up times per track. Older times are needed to date a log that ends early. */
 const MAX_TIMES = 600;
 
 export async function surveyDisk(source: SalvageSource): Promise<DiskSurvey> {
@@ -124,7 +124,7 @@ async function barrierOf(snapshotPath: string, generationId: string): Promise<Ba
 type Times = DiskSurvey['caughtUp'];
 
 /**
- * Reads from a flight record when its node had every acknowledged write (server/clients/caught-up.ts).
+ * Reads from a flight record the times at which its node had every acknowledged write (server/clients/caught-up.ts).
  * Empty for the records of earlier releases, which only say that the node followed a leader.
  */
 export async function caughtUpTimes(dataDir: string, generation: number, now = recordTimeNow()): Promise<Times> {
@@ -142,7 +142,7 @@ function newestIn(lines: readonly RecordLine[], generation: number): Times {
     if (sample?.generation !== generation || sample.caughtUpAtUnixMs === null) continue;
     const { caughtUpAtUnixMs, decidedUpTo } = sample;
     if (decidedUpTo === null || decidedUpTo === found.at(-1)?.decidedUpTo) continue;
-    // Either the clock or the uptime may have been wrong. A time that is too early is still true.
+    // Either the clock or the uptime may have been wrong, so use the earlier time: reporting too early a time is safe.
     const aheadMs = Math.max(0, line.stamp.unixMs - line.atUnixMs);
     if (found.push({ atUnixMs: caughtUpAtUnixMs - aheadMs, decidedUpTo }) === MAX_TIMES) break;
   }

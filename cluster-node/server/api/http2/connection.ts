@@ -32,8 +32,8 @@ import {
 } from './wire.ts';
 
 /**
- * More streams than a connection's byte budget allows. The budget refuses a call at once; at this limit clients would
- * wait in silence.
+ * Deliberately more streams than a connection's byte budget allows: the budget refuses a call at once, whereas clients
+ * that reach this limit wait without an error.
  */
 export const MAX_STREAMS = 32_768;
 const CONNECTION_WINDOW = 4 << 20;

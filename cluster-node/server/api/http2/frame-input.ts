@@ -103,7 +103,7 @@ export class FrameInput {
   }
 
   #continue(block: OpenBlock, { flags, payload }: Http2Frame): void {
-    // The head counts, too: an empty frame is not free.
+    // Count the frame header too, so that empty frames also count towards the limit.
     block.bytes += FRAME_HEAD_BYTES + payload.length;
     if (block.bytes > this.#maxBlockBytes)
       throw new ConnectionError(errorCode.enhanceYourCalm, `a header block of more than ${this.#maxBlockBytes} bytes`);

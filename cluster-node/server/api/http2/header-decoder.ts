@@ -53,7 +53,8 @@ export class HeaderDecoder {
       const field = this.#field(fields.length === 0);
       if (!field) continue;
       bytes += headerFieldSize(field);
-      // One byte may expand to 4 kB from the table. The rest of the block would still have to be decoded.
+      // One byte can expand to a 4 kB table entry. End the connection: refusing only this request would require decoding
+      // the rest of the block.
       if (bytes > this.#maxListBytes)
         throw new ConnectionError(errorCode.enhanceYourCalm, `headers of more than ${this.#maxListBytes} bytes`);
       fields.push(field);

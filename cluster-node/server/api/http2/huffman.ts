@@ -59,7 +59,8 @@ function bitsOf(symbol: number): number {
 }
 
 /**
- * Null when the bytes are not a valid code: they contain the end-of-string symbol, or end in anything but a few ones.
+ * Returns null if the bytes are not a valid code: they contain the end-of-string symbol, or their padding is not a few
+ * 1 bits.
  */
 export function decodeHuffman(bytes: Uint8Array): string | null {
   const decoded = Buffer.allocUnsafe(Math.floor((bytes.length * 8) / 5));

@@ -8,7 +8,10 @@ import { DEFAULT_WINDOW, frameFlag, frameType } from './wire.ts';
 
 export const BANDWIDTH_PING = Buffer.of(2, 4, 16, 16, 9, 14, 7, 7);
 const WAIT_MS = 50;
-/** The client enlarges its windows only when two thirds of them are used during one ping. */
+/**
+ * Up to this many bytes sent, a ping's answer may wait: the client enlarges its windows only when two thirds of them
+ * are used during one ping.
+ */
 const LITTLE_BYTES = DEFAULT_WINDOW / 4;
 
 type PingOutput = Pick<FrameOutput, 'frame' | 'totalBytes'>;

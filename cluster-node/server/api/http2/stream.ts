@@ -58,7 +58,7 @@ export class Http2Stream {
   /** Bytes granted minus bytes sent. */
   #credit = 0;
   #queue: Uint8Array[] = [];
-  /** The first part of the queue, reversed: removing the last element of an array moves no others. */
+  /** The front of the queue, in reverse order, so that dequeuing is a `pop` and moves no other elements. */
   #leaving: Uint8Array[] = [];
   /** Bytes already sent of the queue's first buffer. */
   #sentOfFirst = 0;
@@ -185,7 +185,8 @@ export class Http2Stream {
     if (this.#host.round - this.#movedAt <= rounds) return;
     if (!this.#hasRequest && this.#listener.isContent !== true) return this.reset(errorCode.cancel);
     if (this.#first() === undefined || this.mayWait) return;
-    // etcd's clients open a watch again after an internal error, but not after a cancellation.
+    // Reset long-lived streams with an internal error: etcd's clients reopen a watch after that, but not after a
+    // cancellation.
     this.reset(this.#listener.mayWait === undefined ? errorCode.cancel : errorCode.internalError);
   }
 

@@ -29,7 +29,7 @@ type Request = ChangeFilter & { readonly upTo: number | null };
 const STEPS_PER_ANSWER = 256;
 const ANSWER_BYTES = 256 * 1024;
 
-/** What a revision did below the prefix. `common` is null unless the keys were asked for. */
+/** A revision's changes under the prefix. `common` is null unless the request asked for keys. */
 interface Summary {
   readonly revision: number;
   puts: number;
@@ -104,13 +104,13 @@ function* walk(port: MachinePort, request: Request & { withKeys: boolean }, take
     const byStamp = stamps.within(from, upTo);
     const isWanted = request.onlyDeletions && byStamp && !mayHaveDeletion(port, from, upTo) ? null : byStamp;
     const summaries: Summary[] = [];
-    // Only a single revision has more changes than one step takes.
+    // This loop repeats only if a single revision has more changes than fit into one step.
     for (let skip = 0; ; skip += KEYS_PER_WORK_STEP) {
       if (isWanted === null || !summarize(port, { ...request, from, upTo, skip, isWanted, isSelected }, summaries))
         break;
       step++;
       yield;
-      // Another machine may have the changes of a revision in another order.
+      // Stop if the machine was replaced, because the new one may order a revision's changes differently.
       if (port.machine !== machine || from < oldestOf(port)) return answer(upTo);
     }
     for (const summary of summaries.reverse())
@@ -160,7 +160,7 @@ function summarize({ machine }: MachinePort, part: Part, summaries: Summary[]): 
   return left < 0;
 }
 
-/** False only if a single step proves that there is no deletion. */
+/** False only if one step's worth of scanning proves that these revisions contain no deletion. */
 function mayHaveDeletion({ machine }: MachinePort, from: number, upTo: number): boolean {
   const { versions, byRevision } = machine.history;
   let [left, mayHave] = [KEYS_PER_WORK_STEP, false];
@@ -201,7 +201,7 @@ class StampFilter {
   }
 
   #isBy(text: AuthorText, revision: number): boolean {
-    // The name of an expiry includes its lease, which differs by revision.
+    // Do not cache the result for an expiry: its author name includes the lease, which differs by revision.
     if (text === NODE_AUTHOR) return this.#isNamed(revisionStampOf(this.#port, revision)?.author ?? null);
     let isMatch = this.#matches.get(text);
     if (isMatch === undefined) this.#matches.set(text, (isMatch = this.#isNamed(parseAuthor(text))));

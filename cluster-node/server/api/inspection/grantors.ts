@@ -15,7 +15,7 @@ import { lockKeySuffixes } from './leases.ts';
 export const LEASES_PER_STEP = 4000;
 const EXAMPLE_KEYS = 10;
 
-/** The grantors that `name` selects, as it would for a limit, each with its whole name. */
+/** Maps each grantor that matches `name` to its full name. The name is matched in the same way as for a client limit. */
 export function grantorsNamed({ machine }: MachinePort, name: string): ReadonlyMap<AuthorText | null, string> {
   const found = new Map<AuthorText, string>();
   for (const text of machine.leases.grantors.keys()) {

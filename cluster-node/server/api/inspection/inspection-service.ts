@@ -78,7 +78,7 @@ export function inspectionMethods(port: NodePort): [string, UnaryMethod][] {
   ];
 }
 
-/** The steps of one answer are bounded, so a busy node finishes them however long that takes. */
+/** The number of steps per response is bounded, so they have no overall deadline, even on a busy node. */
 export async function runTimeSliced<Result>(
   steps: WorkSteps<Result>,
   port: NodePort,
@@ -93,7 +93,7 @@ export async function runTimeSliced<Result>(
   }
 }
 
-/** A member that has not answered is left out: should it lead with an older release, it refuses the write. */
+/** Omits members whose release is unknown. If such a member leads with an older release, it refuses the write itself. */
 function olderMembers(port: NodePort): InspectionAnswer<'OlderMembers'> {
   const older = membersBeforeRelease(port, 'checkedWrites').filter(
     ({ memberSlot }) => port.releaseOf(memberSlot) !== null,

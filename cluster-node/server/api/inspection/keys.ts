@@ -18,7 +18,7 @@ export type MachinePort = Pick<NodePort, 'machine'>;
 type Scanning = Pick<InspectionRequest<'Find'>, 'prefix' | 'from' | 'revision'>;
 type Scanned = Pick<InspectionAnswer<'Find'>, 'revision' | 'next' | 'looked'>;
 
-/** About a millisecond. Examining `BYTES_AS_A_KEY` bytes counts as one more key. */
+/** Keys examined in one step, which takes about a millisecond. Every `BYTES_AS_A_KEY` bytes examined count as one more key. */
 export const KEYS_PER_STEP = 1000;
 const BYTES_AS_A_KEY = 512;
 const STEPS_PER_ANSWER = 100;
@@ -36,7 +36,7 @@ export function storeAtRevision({ machine: { keys } }: MachinePort, revision: nu
   return keys;
 }
 
-/** Visits each key's version at the revision. Refs are not kept between steps, so the store may change there. */
+/** Visits each key's version at the revision. The store may change between steps, so no refs are kept across them. */
 export function* scanKeys(port: MachinePort, { prefix, from, revision }: Scanning, visit: Visit): WorkSteps<Scanned> {
   let next: KeyText | null = from !== null && from > prefix ? from : prefix;
   let looked = 0;

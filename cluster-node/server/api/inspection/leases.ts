@@ -122,7 +122,7 @@ function contenderOf(port: Port, { key, lease }: Waiter): Contender[] {
 }
 
 function timesOf(port: Port, { id, ttl }: Readonly<HeldLease>) {
-  // The time of a new lease begins when the node first checks it.
+  // A new lease reports its full TTL, because its countdown begins only when the node first checks it.
   return { lease: formatLeaseId(id), grantedSeconds: ttl, secondsLeft: port.leaseSecondsLeft(id) ?? ttl };
 }
 

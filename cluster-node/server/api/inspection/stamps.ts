@@ -12,7 +12,7 @@ export function revisionStampOf({ machine }: Pick<NodePort, 'machine'>, revision
   const { atUnixMs } = stamp;
   const { byRevision, versions, compactedUpTo } = machine.history;
   if (author.kind !== 'expiry' || revision <= compactedUpTo) return { atUnixMs, author };
-  // An expiry deletes the keys of one lease, so the stamp need not store it.
+  // The stamp does not store the lease. An expiry deletes the keys of one lease, so read it from a deleted key.
   let lease: string | null = null;
   byRevision.forEach(revision, revision, (deletion) => {
     const deleted = versions.previous(deletion);

@@ -26,7 +26,7 @@ import { lockKeySuffixes } from './leases.ts';
 type Request = InspectionRequest<'Undo'>;
 type Answer = InspectionAnswer<'Undo'>;
 
-/** The fields around a key and its value in a guarded transaction. */
+/** The encoding overhead of one key and its value in a guarded transaction. */
 const WRITE_BYTES = 48;
 /** The overhead of the transaction itself and of its groups. */
 const TRANSACTION_BYTES = 16;
@@ -99,7 +99,10 @@ function chainOf(
   return { chain: { newest, following, undone, wanted }, steps };
 }
 
-/** `to`: the version that is still to be written. `doneAt`: the revision after the preview that has written it. */
+/**
+ * Decides how to undo one key. `to`: the version to write. `doneAt`: the revision that has already written it since the
+ * preview.
+ */
 function judge(
   { machine: { keys, leases } }: MachinePort,
   key: KeyText,
@@ -107,7 +110,8 @@ function judge(
   { seen, requestBytes, writing, knowsLiveLease }: Request,
 ): { fate: UndoOutcome; to?: VersionRef; doneAt?: number } {
   const { versions } = keys;
-  // Comparisons cannot detect that a missing key was created and deleted just before. That deletion is kept.
+  // A comparison cannot detect that a missing key was created and deleted just before the undo wrote it. Restore that
+  // deletion.
   if (versions.revision(newest) === writing?.wroteAt && newest !== following && exists(versions, newest))
     return { fate: 'writtenSince', to: NO_VERSION };
   const isSame = isEqual(versions, newest, wanted);
@@ -144,7 +148,7 @@ function isLock(versions: VersionStore, key: KeyText, ref: VersionRef): boolean 
   return lockKeySuffixes(versions.lease(ref)).some((end) => key.endsWith(end));
 }
 
-/** The key is also in the comparison. */
+/** Counts the key twice, because it also appears in the comparison. */
 function writeBytes(versions: VersionStore, key: KeyText, to: VersionRef): number {
   return WRITE_BYTES + 2 * key.length + (exists(versions, to) ? versions.valueBytes(to) : 0);
 }
@@ -160,7 +164,10 @@ function writeOf(versions: VersionStore, key: KeyText, { newest, to }: Record<'n
   };
 }
 
-/** A client may have made the same write by itself. Where no author is recorded, that cannot be detected. */
+/**
+ * Keeps only revisions written by a console, since a client may have made the same write. Revisions without an author
+ * are kept too.
+ */
 function byConsoles({ machine }: MachinePort, undoneAt: ReadonlyMap<number, number>): Answer['undoneAt'] {
   return [...undoneAt].flatMap(([revision, keys]) => {
     const stamp = machine.stamps.of(revision);

@@ -76,14 +76,14 @@ export class RequestBody {
     this.#bytes += chunk.length;
     if (this.#bytes > this.#serving.maxBytes) return this.#refuse(HTTP_TOO_LARGE);
     if (!this.#serving.room.take(chunk.length)) return this.#refuse(TOO_MANY);
-    // A chunk may be part of a larger block.
+    // Copy the chunk, because it may be a slice of a larger buffer.
     this.#chunks.push(Buffer.from(chunk));
     return null;
   }
 
   #refuse(status: number): Refusal {
     this.isRefused = true;
-    // The rest of the body may take long to arrive.
+    // Free the chunks now, because the rest of the body may take long to arrive.
     this.#serving.room.give(this.#chunks.reduce((bytes, { length }) => bytes + length, 0));
     this.#chunks = [];
     return { status, text: this.#serving.onRefused(status) };
@@ -120,7 +120,7 @@ export function answerHttp1(
     if (refusal === null) return;
     const { status, text } = refusal;
     response.writeHead(status, { connection: 'close', 'content-type': JSON_TYPE, 'content-length': text.length });
-    // Many clients read only after they have sent everything, and would see nothing but a closed connection.
+    // Keep the connection open until the upload ends. Many clients read only after that, and would miss the error.
     if (status === HTTP_TOO_LARGE) response.write(text);
     else response.end(text);
   });
@@ -209,7 +209,7 @@ export function answerHttp2(
     },
     onData: (chunk) => {
       const refusal = body.add(chunk);
-      // curl loses an answer that interrupts its upload.
+      // Send "too large" only after the upload ends, because curl loses a response that interrupts its upload.
       if (refusal?.status === HTTP_TOO_LARGE) late = refusal;
       else if (refusal !== null) answer.whole(refusal.status, JSON_TYPE, refusal.text);
     },

@@ -1,6 +1,6 @@
 /** Reads the JSON of the gateway's requests. */
 
-/** The requests of one body are handled in one iteration of the event loop. */
+/** Maximum number of requests in one body. All of them are handled in a single iteration of the event loop. */
 export const MAX_JSON_OBJECTS = 1024;
 /** The maximum depth of arrays and objects. Each of etcd's 128 levels of transactions takes three. */
 const MAX_JSON_NESTING = 400;
@@ -8,7 +8,7 @@ const MAX_JSON_NESTING = 400;
 /** Keeps all digits of 64-bit numbers, such as a lease's id. Its error does not quote the text, which may hold a password. */
 export function parseJson(text: string): unknown {
   try {
-    // A reviver makes parsing several times slower.
+    // Use a reviver only if the text has a long number, because it makes parsing several times slower.
     if (!/:\s*-?\d{16}/.test(text)) return JSON.parse(text);
     return JSON.parse(text, (_, value: unknown, context?: { source?: string }) =>
       Number.isInteger(value) && !Number.isSafeInteger(value) ? context?.source : value,
@@ -65,7 +65,10 @@ const isText = (value: unknown) => typeof value === 'string';
 export const isObject = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** The codecs coerce invalid input: "" becomes lease 0, and a comparison outside a list is dropped. */
+/**
+ * Strict type checks, because the codecs coerce invalid input: "" becomes lease 0, and a comparison outside a list is
+ * dropped.
+ */
 const kinds = {
   'base64 in a string': (value) => isText(value) && BASE64.test(value) && value.replace(/[\r\n]/g, '').length % 4 === 0,
   'true or false': (value) => typeof value === 'boolean',

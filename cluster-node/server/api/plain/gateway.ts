@@ -17,10 +17,10 @@ import { JSON_TYPE, type HttpResponse, type HttpRequest, HTTP_TOO_LARGE } from '
 import { type GatewayCall, gatewayCalls } from './gateway-calls.ts';
 import { parseJson, splitObjects } from './gateway-json.ts';
 
-/** An answer exists as protobuf, as an object and as text. */
+/** A response is charged this many times its size, because it is held as protobuf, as an object and as text. */
 const COPIES = 4;
 const UNSENT_BYTES = 256;
-/** A header with this prefix stands for gRPC's metadata of the remaining name. */
+/** A header with this prefix is passed on as gRPC metadata, without the prefix. */
 const METADATA = /^grpc-metadata-/;
 
 export interface GatewayParts {
@@ -137,7 +137,7 @@ function sendInChunks({ answer, counted }: Answerable, long: ChunkedResponse): v
   long.send('json', {
     write: (chunk) => answer.write(chunk),
     end: () => end(() => counted.succeeded()),
-    // The status has been sent. The client sees that the text is incomplete.
+    // The HTTP status has already been sent, so the client can detect the failure only from the truncated body.
     fail: (error) => end(() => counted.failed(grpcStatusOf(error))),
   });
 }

@@ -55,7 +55,7 @@ export class HealthChecks {
       case 'data_corruption':
         return alarmsThatHinder(this.#node).includes('CORRUPT') ? 'alarm activated: CORRUPT' : null;
       case 'serializable_read':
-        // The store is in memory, on the thread that gives this answer.
+        // Always passes: the store is in memory, on the same thread that answers this check.
         return null;
       case 'linearizable_read':
         return this.#node.status().believedLeader === 0 ? etcdErrors.noLeader.message : this.#read();

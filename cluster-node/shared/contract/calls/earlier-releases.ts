@@ -64,7 +64,7 @@ export function parseAddedAddress(outcome: string): string | undefined {
 
 const CERTIFICATE_REFUSED = 'its certificate is not of this cluster: ';
 
-/** The released `refused` frame has only a text, so OpenSSL's code keeps the form that every release gives it. */
+/** The released `refused` frame has only a text field, so OpenSSL's code is embedded in it the same way in every release. */
 export const certificateRefusal = (code: string) => `${CERTIFICATE_REFUSED}${code}`;
 
 /** null: the peer refused something other than the certificate. */

@@ -20,7 +20,7 @@ export type LogCursor = z.infer<typeof logCursorSchema>;
 
 export const logPageRequestSchema = z.object({
   from: logCursorSchema,
-  /** The last entries before the position, the first ones after it, or the newest of all after it. */
+  /** `before`: the last entries before the position. `after`: the first entries after it. `newest`: the last entries after it. */
   take: z.enum(['before', 'after', 'newest']),
   lines: z.number().int().min(1).max(MAX_PAGE_LINES),
 });

@@ -27,7 +27,7 @@ const memberChangeCallSchema = z.union([
 ]);
 export type MemberChangeCall = z.infer<typeof memberChangeCallSchema>;
 
-/** Slots that renewed leases, each with the minimum time that those leases have used, in milliseconds. */
+/** Pairs of a slot that renewed leases and the minimum time, in milliseconds, that has elapsed on those leases. */
 const slotAgesSchema = z.array(z.tuple([z.number(), z.number().min(0)]));
 export type SlotAges = z.infer<typeof slotAgesSchema>;
 
@@ -57,7 +57,7 @@ const memberCallSchema = z.union([
   z.object({ verification: verifierStateSchema }),
   z.object({ maintenance: maintenanceLockMessageSchema }),
   z.object({ sharing: fairSharingReportSchema }),
-  /** To the leader: this member has asked the sender for everything from this slot on. */
+  /** Tells the leader that the member `lagging` has asked the sender for all entries from `fromSlot` on. */
   z.object({ lagging: z.number().int(), fromSlot: z.number().int().min(0) }),
   /** The leader asks for a snapshot of this slot. */
   z.object({ snapshotAt: z.number().int().min(1) }),

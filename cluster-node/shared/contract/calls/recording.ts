@@ -104,7 +104,7 @@ export const nodeMetricAggregations = {
   revokedHandshakes: 'sum',
   /** Slot of the member in maintenance; 0: none. */
   inMaintenance: 'max',
-  /** The record stays when a generation begins, and slots may then be used again. */
+  /** The flight record continues across generations, and a new generation may reuse slot numbers. */
   generation: 'last',
   /** Every write that was acknowledged before this time, by the host's clock, is in a slot up to `decidedUpTo`. */
   caughtUpAtUnixMs: 'last',
@@ -141,7 +141,7 @@ export const nodeMetricAggregations = {
   deletableBackupBytes: 'max',
   oversizedTransactions: 'sum',
   delayedCalls: 'sum',
-  /** TCP segments that reached the host before an earlier one. Retransmissions show outgoing loss, and these incoming loss. */
+  /** TCP segments that reached the host out of order. They indicate incoming loss, as retransmissions indicate outgoing loss. */
   tcpOutOfOrder: 'sum',
 } as const satisfies Record<string, Aggregation>;
 
@@ -240,7 +240,7 @@ export function unpackSample(atUnixMs: number, [spanMs, values, peers]: PackedSa
 /** How a run of the node ended. `failed`: it exited with an error. `killed`: it ended without recording an exit. */
 export const nodeRunEndSchema = z.object({
   way: z.enum(['stopped', 'failed', 'killed', 'outOfMemory', 'hostRestarted']).catch('killed'),
-  /** Follows the node's name: "was killed". */
+  /** A phrase to print after the node's name, such as "was killed". */
   text: z.string(),
   /** With `failed`: the name of its exit code. Earlier releases do not report this. */
   exitReason: exitReasonSchema.optional(),
@@ -315,7 +315,7 @@ export const recordedEventFields = z.object({
   atUnixMs: z.number(),
   /** A `RecorderEventKind`, a kind of `NodeEvent`, or a kind of a later release. */
   kind: z.string(),
-  /** Follows the node's name. It holds no stored key or value. */
+  /** A phrase to print after the node's name. It contains no stored key or value. */
   text: z.string(),
   /** The event's duration; for `clockStepped` the step, which is negative when the clock was set back. */
   ms: z.number().optional(),

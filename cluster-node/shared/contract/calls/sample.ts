@@ -48,7 +48,7 @@ export const peerSampleSchema = z.object({
 
 /** The certificates that a node uses, which it loads from its files while it runs. */
 const loadedCertificatesSchema = z.object({
-  /** SHA-256 (hex) of these texts in a row: the authorities, the peer certificate, that of the client API, `TRUST_FILE`. */
+  /** SHA-256 (hex) of the concatenated CA certificates, peer certificate, client API certificate and `TRUST_FILE`. */
   digest: z.string(),
   /** The earliest expiry among these certificates and the CAs that signed them. */
   expireAtUnixMs: z.number(),
@@ -59,7 +59,7 @@ const loadedCertificatesSchema = z.object({
 });
 export type LoadedCertificates = z.infer<typeof loadedCertificatesSchema>;
 
-/** `last` says how the last run ended, and follows the node's name. */
+/** `last` says how the last run ended, as a phrase to print after the node's name. */
 export const repeatedCrashesSchema = z.object({ count: z.number(), withinMs: z.number(), last: z.string() });
 export type RepeatedCrashes = z.infer<typeof repeatedCrashesSchema>;
 
@@ -254,7 +254,10 @@ export const serviceStateSchema = z
     work: reportedWorkSchema,
     /** What the node's control group is waiting for. Only in samples, while the node stalls or does not answer. */
     shortage: resourceShortageSchema.optional().catch(undefined),
-    /** What would end the node and leave it down. Only in samples. Missing: nothing, or an earlier release reports. */
+    /**
+     * The event that would stop the node and leave it down. Only in samples. Missing: there is none, or an earlier
+     * release sent the sample.
+     */
     endsAt: z.enum(['logout', 'reboot']).optional().catch(undefined),
     /** The node runs, but its supervisor has died, so nothing would start it after a crash. */
     isUnsupervised: z.boolean().optional(),

@@ -103,7 +103,10 @@ export function clientName({ address, certificate, user }: Client): string {
 
 export const clientKey = ({ address, certificate, user }: Client) => JSON.stringify([address, certificate, user]);
 
-/** Clients with the same user, or else the same certificate name, share a node as one application. Empty: no name. */
+/**
+ * Clients count as one application on a node if they have the same user or, without a user, the same certificate name.
+ * Empty: the client has no name.
+ */
 export const applicationOf = ({ certificate, user }: Client) => user ?? certificate ?? '';
 
 /** The application, or the address of a client that has no name. */

@@ -57,7 +57,10 @@ export type FairSharingReport = z.infer<typeof fairSharingReportSchema>;
 
 const requests = (count: number) => `${count.toLocaleString('en-US')} request${count === 1 ? '' : 's'}`;
 
-/** The selector, or an alias if nobody can enter it: arguments cannot contain NUL, and input is trimmed and limited. */
+/**
+ * Returns the selector, or an alias if an operator could not type it: arguments cannot contain NUL, and input is
+ * trimmed and limited in length.
+ */
 export function typableSelector(selector: string): string {
   if (!selector.includes('\0') && selector.trim() === selector && selector.length <= MAX_SELECTOR_LENGTH)
     return selector;

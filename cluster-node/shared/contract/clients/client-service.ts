@@ -15,7 +15,10 @@ export const clientFindingSchema = z.object({
   memberSlots: z.array(z.number().int()),
   /** The members whose probes fail. Empty for the other kinds. */
   seenBy: z.array(z.number().int()),
-  /** The name of a client that was served before, and how it is refused. Missing: it is about clients in general. */
+  /**
+   * `client` names a client that was served before, and `failure` says how it is refused. Missing: the finding is about
+   * all clients.
+   */
   client: z.string().optional(),
   failure: z.enum(lockoutFailures).optional().catch(undefined),
 });
@@ -26,8 +29,8 @@ export const clientStates = ['stopped', 'impaired', 'served'] as const;
 
 export const clientServiceStatusSchema = z.object({
   /**
-   * About the nodes that have a leader; the quorum is judged separately. `served`: there is no finding. `impaired`:
-   * some clients, calls or paths fail. `stopped`: no client can write.
+   * Considers only the nodes that have a leader; the quorum is judged separately. `served`: there is no finding.
+   * `impaired`: some clients, calls or paths fail. `stopped`: no client can write.
    */
   state: z.enum(clientStates),
   /** The most serious first. */

@@ -56,7 +56,10 @@ export const revokeIfUnchangedCall = {
     generation: count,
     /** The lease stays if it gained a key after this revision. */
     attachedUpTo: count,
-    /** Lets a follower accept the request. Unlike the leader, it misses a key that is attached while it forwards. */
+    /**
+     * Lets a follower accept the request. Unlike the leader, a follower cannot detect a key that is attached while it
+     * forwards the revocation.
+     */
     mayForward: z.boolean(),
   }),
   /** `revision` null: the lease stays, because it has gained a key or the generation differs. */

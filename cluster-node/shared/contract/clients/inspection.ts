@@ -14,7 +14,7 @@ export const leaseIdSchema = z.string().regex(/^[0-9a-f]{16}$/, 'specify a lease
 export const formatLeaseId = (id: bigint): string => BigInt.asUintN(64, id).toString(16).padStart(16, '0');
 export const parseLeaseId = (text: string): bigint => BigInt.asIntN(64, BigInt(`0x${text}`));
 
-/** Lists of leases and locks cut keys and values off here. */
+/** Lists of leases and locks truncate keys and values to this many bytes. */
 export const MAX_SHOWN_BYTES = 2048;
 /** The maximum number of waiters listed for a lock. */
 export const MAX_SHOWN_WAITERS = 50;
@@ -137,7 +137,10 @@ export const inspectionCalls = {
       ),
     }),
   },
-  /** Adds up a bounded number of keys by their next folder. The row of the prefix itself has the keys in no folder. */
+  /**
+   * Sums a bounded number of keys by the next folder below the prefix. The prefix's own row counts the keys that are in
+   * no folder.
+   */
   Sizes: {
     request: scanning.extend({ delimiter: z.string().min(1) }),
     answer: scanned.extend({ rows: z.array(z.object({ prefix: z.string(), keys: count, bytes: count })) }),
@@ -193,7 +196,7 @@ export const inspectionCalls = {
       /** null: a preview. `wroteAt`: the revision that the undo has made last, if it was guarded only by compares. */
       writing: z.object({ pageBytes: count.max(MAX_PAGE_BYTES), wroteAt: count.nullable() }).nullable(),
     }),
-    /** If there are `writes`, `next` is the first of them, so that the next answer reads them back. */
+    /** If there are `writes`, `next` is the key of the first write, so that the next page reads those keys back. */
     answer: scanned.pick({ next: true }).extend({
       /** `writes` are right for keys that have not changed since this revision. Missing: the node runs 0.4.0. */
       revision: count.optional(),
@@ -212,7 +215,10 @@ export const inspectionCalls = {
           lease: leaseIdSchema.nullable(),
         }),
       ),
-      /** Revisions since the preview that restored counted keys. `keys`: how many. `of`: all keys that each changed. */
+      /**
+       * Revisions since the preview that restored counted keys. `keys`: the counted keys that a revision restored.
+       * `of`: all keys that it changed.
+       */
       undoneAt: z.array(z.object({ revision: count, keys: count, of: count })),
     }),
   },
@@ -239,7 +245,10 @@ export const inspectionCalls = {
       unattributed: count,
     }),
   },
-  /** A bounded number of the changes after a revision, oldest first, without the first `skip`. `upTo` null: the newest. */
+  /**
+   * Returns a bounded number of changes after the revision `after`, oldest first, omitting the first `skip`. `upTo`
+   * null: up to the newest revision.
+   */
   Tail: {
     request: reading.extend({ after: count, skip: count, upTo: count.nullable() }),
     answer: z.object({

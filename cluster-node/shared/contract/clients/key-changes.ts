@@ -55,7 +55,10 @@ export function buildUndoCounts(tallyOf: (fate: UndoOutcome) => UndoCounts[UndoO
 
 export const emptyUndoCounts = (): UndoCounts => buildUndoCounts(() => ({ count: 0, keys: [] }));
 
-/** An undo's transaction has this many groups of this many keys. Together that is etcd's limit of 128 operations. */
+/**
+ * An undo's transaction has up to this many groups, each with up to this many keys. The two sizes add up to etcd's
+ * limit of 128 operations.
+ */
 export const UNDO_GROUP_SIZE = 64;
 
 export function undoGroups<Write>(writes: readonly Write[]): Write[][] {

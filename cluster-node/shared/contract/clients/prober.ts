@@ -126,7 +126,7 @@ export class Prober {
     }
     const isLasting = path.failingSinceMs !== null && this.#parts.nowMs() - path.failingSinceMs >= PATH_BROKEN_AFTER_MS;
     path.failingSinceMs ??= path.startedAtMs;
-    // Nobody lets a certificate expire on purpose.
+    // A path that never worked may be closed on purpose, but an expired certificate is always reported.
     if (isLasting) path.state = this.#watched.has(name) || result === 'expired' ? result : 'notWatched';
   }
 

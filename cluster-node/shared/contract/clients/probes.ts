@@ -42,7 +42,7 @@ export function isProbeFailure(state: ProbePathState): state is ProbeFailure {
   return probeFailures.some((failure) => failure === state);
 }
 
-/** In this time a node probes one of its peers, and a console every node. */
+/** Once per interval, a node probes one of its peers, and a console probes every node. */
 export const PROBE_INTERVAL_MS = 3000;
 
 /** A path is broken when at least two probes in a row have failed, over this long. */
@@ -54,7 +54,7 @@ export const PROBE_SERVER_NAME = 'probe.synod.invalid';
 /** A member that negotiates this protocol at a client port gets the node's last report for alerts. */
 export const REPORT_PROTOCOL = 'synod-report/1';
 
-/** A probe takes about five round trips, and the election timeout is longer than one. */
+/** A probe takes about five round trips, and the election timeout is longer than one round trip. */
 export function probeTimeoutMs(electionTimeoutMs: number): number {
   return Math.max(2000, 5 * electionTimeoutMs);
 }

@@ -1,6 +1,6 @@
 /**
- * A set of revisions, as ascending spans that do not touch. People write it as "341" or "341-350+352": a comma would make two
- * revisions of "1,234", which is how the console shows one.
+ * A set of revisions, as ascending, non-adjacent spans, written as "341" or "341-350+352". The separator is not a
+ * comma, because the console shows a single revision as "1,234".
  */
 import * as z from 'zod';
 

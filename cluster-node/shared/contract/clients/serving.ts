@@ -1,6 +1,6 @@
 /**
- * What a node knows about whether clients are served. The same report is in its samples and in its flight record, so
- * one judgement (judgement/client-service.ts) serves for both.
+ * A node's report on whether clients are served. Its samples and its flight record hold the same report, so
+ * judgement/client-service.ts evaluates both.
  */
 import * as z from 'zod';
 import { type ProbePathState, probePathStates, probedPathSchema } from './probes.ts';
@@ -60,7 +60,7 @@ const expiringCertificateSchema = z.object({
   expiresAtUnixMs: z.number().min(0).max(8.64e15),
   /** The expiry date belongs to a CA in the certificate's chain, which expires first. */
   isOfCa: z.boolean(),
-  /** The certificate should have been renewed by now. Nearing expiry is not enough for a short-lived certificate. */
+  /** The certificate should have been renewed by now. A short-lived certificate is not due merely because it expires soon. */
   isDue: z.boolean(),
 });
 export type ExpiringCertificate = z.infer<typeof expiringCertificateSchema>;
@@ -83,17 +83,17 @@ export const servingReportSchema = z.object({
   probes: z.array(probedPathSchema),
   /** Time since a client was last served. Probes and consoles do not count. null: never. */
   servedMsAgo: z.number().min(0).nullable(),
-  /** One of the clients that have been failing for some seconds, or all together. null: there is none. */
+  /** A refusal that has lasted for some seconds, either of one client or of all clients together. null: there is none. */
   refusal: clientRefusalSchema.nullable(),
   /** An alarm or the quota refuses puts. */
   refusesPuts: z.boolean(),
-  /** How long this node has led with proposed slots and decided none. */
+  /** How long this node, as leader, has had proposed slots without deciding any. */
   stalledMs: z.number().min(0),
   /** Clients that were served before and keep being refused, and revoked ones that keep trying. Missing: none. */
   lockedOut: z.array(clientLockoutSchema).optional(),
   /** Certificates that clients present and that expire within 30 days. Missing: none, or a release before 0.5.0. */
   expiringCertificates: z.array(expiringCertificateSchema).optional(),
-  /** How long all writes at this node have timed out. 0: they do not. Missing: its writes are unknown. */
+  /** How long all writes at this node have been timing out. 0: writes do not time out. Missing: unknown. */
   writesTimeOutForMs: z.number().min(0).optional(),
   /** Time since this node last acknowledged a write. Missing: never, or unknown. */
   wroteMsAgo: z.number().min(0).optional(),

@@ -154,7 +154,7 @@ function merged<Row>(rows: readonly Row[], keyOf: (row: Row) => string | null, a
   return [...Map.groupBy(rows, keyOf).values()].map((same) => same.reduce(add));
 }
 
-/** Oldest first. */
+/** Merges the rows of each client. `rows` must be oldest first. */
 export function mergeClients(rows: readonly ClientUsage[]): ClientUsage[] {
   return merged(rows, clientKey, addClients);
 }
@@ -187,7 +187,10 @@ function worstOf(requests: readonly NotableRequest[], by: (request: NotableReque
   return merged(rankRows(requests, by), kindOf, (worst) => worst);
 }
 
-/** An application with many addresses can cause most of the load although few of its clients are listed. */
+/**
+ * Lists the top clients, and sums the others by application. An application with many addresses can cause most of the
+ * load although few of its clients are listed.
+ */
 function topClients(parts: readonly ClientTraffic[], most: number): Pick<ClientTraffic, 'clients' | 'unlisted'> {
   const all = mergeClients(parts.flatMap(({ clients }) => clients));
   const listed = new Set(topRows(all, most));

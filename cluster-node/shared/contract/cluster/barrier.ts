@@ -25,7 +25,7 @@ const BALLOT_AT = 16;
 const BARRIER_BYTES = 22;
 const MAX_NUMBER = 256 ** NUMBER_BYTES - 1;
 
-/** Ballots start again in each generation, so the barriers in its seed must be distinguished from its own. */
+/** Distinguishes a generation's own barriers from those in its seed, because ballots restart in each generation. */
 export function generationKeyOf(generationId: string): number {
   return crc32Of(Uint8Array.from(generationId, (character) => character.charCodeAt(0)));
 }

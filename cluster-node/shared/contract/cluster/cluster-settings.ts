@@ -22,7 +22,10 @@ export const labelValueSchema = z
   .regex(/^[a-z0-9][a-z0-9._-]{0,31}$/, 'a value must have 1 to 32 lower-case letters, digits, ".", "_" or "-"');
 
 export const MAX_TLS_SANS = 32;
-/** Lower case. A last label of digits alone is a mistyped IP address, and clients refuse a wildcard such as `*.com`. */
+/**
+ * A lower-case DNS name. Rejects an all-digit last label, which is a mistyped IP address, and a wildcard such as
+ * `*.com`, which clients refuse.
+ */
 const DNS_NAME = /^(\*\.(?=.*\.))?((?!-)[a-z0-9_-]{1,63}(?<!-)\.)*(?!\d+$|-)[a-z0-9-]{1,63}(?<!-)$/;
 
 const autoCompactionSchema = z.discriminatedUnion('mode', [
@@ -62,7 +65,10 @@ export const clusterSettingsSchema = z.object({
       port: z.number().int().min(1024).max(65535),
     })
     .optional(),
-  /** Comparisons or operations in each list of a transaction. Absent: `DEFAULT_TXN_OPS`, which the console needs. */
+  /**
+   * The maximum number of comparisons or operations in each list of a transaction. Absent: `DEFAULT_TXN_OPS`, the least
+   * that the console needs.
+   */
   maxTxnOps: z.number().int().min(DEFAULT_TXN_OPS).max(65_536).optional(),
   /** Size of a request that changes keys. Absent: `DEFAULT_REQUEST_BYTES`. */
   maxRequestBytes: z.number().int().min(65_536).max(MAX_REQUEST_BYTES).optional(),
@@ -117,8 +123,8 @@ export const capacitySettingsSchema = clusterSettingsSchema.pick({
 export type CapacitySettings = z.infer<typeof capacitySettingsSchema>;
 
 /**
- * A value with room to grow. The size of a refused request is unknown, so those limits rise further. null: the setting
- * is at its maximum.
+ * Suggests a higher value for the setting, with room to grow. Limits on requests rise further, because the size of a
+ * refused request is unknown. null: the setting is at its maximum.
  */
 export function suggestedCapacity(setting: keyof CapacitySettings, settings: CapacitySettings): number | null {
   const { quotaBytes = Infinity, maxConnections = DEFAULT_MAX_CONNECTIONS, maxTxnOps = DEFAULT_TXN_OPS } = settings;

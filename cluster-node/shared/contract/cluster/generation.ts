@@ -10,7 +10,7 @@ import * as z from 'zod';
 import { MAX_MEMBER_SLOT } from './ballot.ts';
 
 export const generationSchema = z.object({
-  /** A cluster's first generation is never written down. */
+  /** Starts at 2, because a cluster's first generation is never stored. */
   number: z.number().int().min(2).max(1_000_000),
   /** On the console's clock. Distinguishes generations to which two consoles gave the same number. */
   startedAtUnixMs: z.number().int().min(0),
@@ -77,8 +77,9 @@ export function isLaterGeneration(other: string, own: string): boolean {
 }
 
 /**
- * Whether a generation has served, as far as this node knows. Only then does it supersede earlier ones. The log is the
- * record of that: a write is acknowledged only after it was decided, and only a client's request causes an entry after the seed's slot.
+ * Whether a generation has served clients, as far as this node knows. Only then does it supersede earlier generations.
+ * The log shows this: a write is acknowledged only after it is decided, and only a client's request adds an entry after
+ * the seed's slot.
  */
 export function generationHasServed(decidedUpTo: number, seed: { readonly slot: number } | null | undefined): boolean {
   return decidedUpTo > (seed?.slot ?? 0);

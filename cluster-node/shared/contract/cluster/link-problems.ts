@@ -30,7 +30,7 @@ export const isRefusalByPeer = (flaw: LinkProblem) =>
 export const peerRefusalSchema = z.object({
   memberSlot: z.number().int(),
   flaw: linkProblemSchema.catch('refusedByPeer'),
-  /** The end that is refused accepts the certificate of the other end. */
+  /** The refusal is one-sided: the refused node accepts the other node's certificate. */
   isOneSided: z.boolean().optional(),
   /** Identifies the CA of the member's untrusted certificate, unless that CA also signed the node's own certificate. */
   foreignCa: z.string().optional(),
@@ -58,7 +58,10 @@ export class RecentPathProblems {
     if (!isRefusal(flaw)) this.#flaws = [...this.#flaws, { memberSlot, flaw, atMs }].slice(-MAX_PATH_FLAWS);
   }
 
-  /** Random loss and resets also stall handshakes. One that succeeds proves that large packets get through. */
+  /**
+   * A successful handshake proves that large packets get through, so clear that problem. Random loss and resets also
+   * stall handshakes.
+   */
   onConnected(memberSlot: number): void {
     this.#flaws = this.#flaws.filter((one) => one.memberSlot !== memberSlot || one.flaw !== 'largePackets');
   }

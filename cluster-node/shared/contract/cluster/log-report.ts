@@ -7,7 +7,10 @@ export const logChecksumReportSchema = z.object({
   /** The sender's last applied slot, and its running checksum there. */
   slot: whole,
   checksum: whole,
-  /** The sender's checksum at the receiver's last reported slot, once applied. A null checksum is no longer known. */
+  /**
+   * The sender's checksum at the receiver's last reported slot, once the sender has applied that slot. `checksum` null:
+   * it is no longer known.
+   */
   echo: z.object({ slot: whole, checksum: whole.nullable() }).nullable(),
   /** The sender wants a report in return, at once. */
   asks: z.boolean(),

@@ -13,7 +13,7 @@ const port = z.number().int().min(1).max(65535);
 /** A path to one of the node's files: absolute, or relative to the folder of the configuration file. */
 const filePath = z.string().min(1);
 
-/** A host name or an IP address that can be connected to. It is validated because decided members reach every node. */
+/** A host name or an IP address to connect to. It is validated because a decided configuration passes it to every node. */
 export const hostAddressSchema = z.string().regex(/^[A-Za-z0-9._:%-]{1,253}$/);
 
 export const memberAddressSchema = z.object({
@@ -51,9 +51,9 @@ export const nodeConfigSchema = z
     /** This node's entry in the cluster's configuration, if it joined later and so is not among `members`. */
     joining: memberAddressSchema.nullable().default(null),
     /**
-     * Members to contact at startup in addition to `members`, some of which may be gone by now. It also has the current
-     * addresses of members that moved after joining, including this node. An address here overrides `members` and the
-     * log.
+     * Members to contact at startup in addition to `members`, some of which may be gone by now. The list also has the
+     * current addresses of members that moved after joining, including this node. An address here overrides `members`
+     * and the log.
      */
     contacts: z.array(memberAddressSchema).max(63).default([]),
     ...listenAddressesSchema.shape,
@@ -97,7 +97,7 @@ export const nodeConfigSchema = z
       .default(null),
     /** Has no effect. Earlier releases wrote it, and a file without it would count as changed on every host. */
     leaseReads: z.null().default(null).catch(null),
-    // Names are only in the certificates, so changing them restarts no node.
+    // `tlsSans` is stored only in the certificates, so changing it restarts no node.
     ...clusterSettingsSchema.omit({ tlsSans: true }).shape,
     /** This node's host is in `leaderSite`. The others learn that from this node, so their files do not depend on it. */
     isInLeaderSite: z.boolean().optional(),

@@ -11,7 +11,10 @@ const peerReleases = [
   'requestedSnapshots',
 ] as const;
 
-/** Named after what it added. `administration`: users, roles, alarms, and changes of members by clients. */
+/**
+ * Each release is named after the feature that it added. `administration`: users, roles, alarms, and membership changes
+ * by clients.
+ */
 export type PeerRelease = (typeof peerReleases)[number];
 
 export const OWN_RELEASE: PeerRelease = 'requestedSnapshots';

@@ -70,9 +70,12 @@ export const MORE_PAGES_MARKER = 2 ** 32 - 1;
 export interface PromiseMessage {
   readonly kind: 'promise';
   readonly ballot: Ballot;
-  /** The first slot that this page covers; it covers up to its last entry, or everything when it is the last page. */
+  /** The first slot that this page covers. A page ends at its last entry, except that the last page covers all later slots. */
   readonly fromSlot: Slot;
-  /** Counts from 0 the pages that are sent together, or MORE_PAGES_MARKER when the next page must be requested. `fromSlot` shows whether a page is missing. */
+  /**
+   * The page's index, from 0, among the pages that are sent together, or MORE_PAGES_MARKER if the next page must be
+   * requested. `fromSlot` shows whether a page is missing.
+   */
   readonly page: number;
   readonly last: boolean;
   readonly entries: readonly PaxosEntry[];
@@ -200,7 +203,7 @@ export interface ReadIndexReply {
   readonly readSlot: Slot | null;
 }
 
-/** From a leader that has stopped proposing to the member that is to take over at once with a higher ballot. */
+/** A leader that has stopped proposing sends this to its successor, which takes over at once with a higher ballot. */
 export interface TransferLeadership {
   readonly kind: 'transferLeadership';
   readonly ballot: Ballot;

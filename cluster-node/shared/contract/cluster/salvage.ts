@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { configurationSchema } from './configuration.ts';
 import { displayValueSchema } from './stored-slots.ts';
 
-/** Stands in for the superblock of a former member, so that no release starts with the folder. */
+/** Replaces the superblock in a former member's data folder, so that no release can start a node from that folder. */
 export const FORMER_SUPERBLOCK = 'superblock.former';
 export const SUPERSEDED_FILE = 'superseded';
 
@@ -47,7 +47,7 @@ export const diskSurveySchema = z.object({
   configurations: z.array(z.object({ configuration: configurationSchema, isChosen: z.boolean() })),
   /** The barriers in the log, and the snapshot's latest barrier at the snapshot's slot. */
   barriers: z.array(z.object({ slot, ballot: z.number().int() })).optional(),
-  /** The first of `accepted`, decoded. */
+  /** The first few entries of `accepted`, decoded. */
   shown: z.array(z.object({ slot, ballot: z.number().int(), value: displayValueSchema })),
   /** Newest first. Every write that was acknowledged before such a time is in a slot up to its `decidedUpTo`. */
   caughtUp: z.array(z.object({ atUnixMs: z.number(), decidedUpTo: slot })),
@@ -126,7 +126,7 @@ export function parseRanges(text: string): SlotRange[] {
   });
 }
 
-/** Adds a slot to ascending ranges. It joins the last range if it follows that and agrees with it in `facts`. */
+/** Adds a slot to ascending ranges. Extends the last range if the slot directly follows it and has the same `facts`. */
 export function addSlot<Facts extends object>(
   ranges: (Facts & { from: number; upTo: number })[],
   next: number,

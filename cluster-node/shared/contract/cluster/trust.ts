@@ -8,7 +8,10 @@ export const TRUST_FILE = 'trust.json';
 /** The whole list travels in one frame, and is part of the cluster's record. */
 export const MAX_REVOKED_CERTIFICATES = 1000;
 
-/** A certificate is named by its number. Its fingerprint would not do: anybody can vary an ECDSA signature. */
+/**
+ * Identifies a certificate by its serial number, not its fingerprint: anybody can change the fingerprint by altering an
+ * ECDSA signature.
+ */
 export const revokedCertificateSchema = z.object({
   /** As `normalizeSerial` writes it. */
   serial: z.string().regex(/^[0-9A-F]{1,64}$/),
@@ -37,8 +40,8 @@ export function normalizeSerial(serial: string): string {
 }
 
 /**
- * The last common name counts, as in etcd: a directory puts its containers first. `subject`: as `X509Certificate` gives
- * it. Node's parsed form of a certificate is no option, because it crashes on some curves.
+ * Returns the last common name, as etcd does, because a directory service lists its containers first. `subject` is the
+ * text from `X509Certificate`. Node.js's parsed form of a certificate is not used, because it crashes on some curves.
  */
 export function lastCommonName(subject = ''): string | undefined {
   return subject

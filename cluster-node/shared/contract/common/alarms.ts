@@ -34,11 +34,11 @@ export const stoppedByAlarm = {
   stateDiffers: null,
   /** The members' states differ, and none has a majority. */
   stateSplit: null,
-  /** A member came with another disk than before, or with a log that lacks records which it had confirmed. */
+  /** A member has connected with a different disk than before, or with a log that lacks records that it had confirmed. */
   peerDisk: null,
   peerLog: null,
   peerRelease: null,
-  /** The node runs on with the certificates that it has loaded, but could not start with its files. */
+  /** The node keeps running with the certificates that it has loaded, but could not restart with the current files. */
   certificatesUnusable: null,
   /** The host no longer has the node's address. */
   addressLost: null,

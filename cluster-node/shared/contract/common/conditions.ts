@@ -50,20 +50,20 @@ export const DISK_HANGS_AFTER_MS = 5000;
 export const SLOW_SYNC_MS = 50;
 /** A single sync of this length shows that a disk is slow. */
 export const STALLED_SYNC_MS = 500;
-/** In a starved process, a sync waits for a CPU a few times at most. */
+/** In a starved process, a sync waits for a CPU at most this many times. */
 export const PAUSES_PER_SYNC = 4;
 
 /** A node logs a warning for a single sync, or a pause of its event loop, of this length. */
 export const LONG_SYNC_MS = 250;
 export const LONG_PAUSE_MS = 250;
 
-/** Clients hardly notice commits that are faster, however unusual they are. */
+/** Clients hardly notice a commit that takes less than this, however unusual its duration is. */
 export const NOTICEABLE_COMMIT_MS = 500;
 
 /** A host gets a warning when it uses these shares of its CPUs, its memory and a disk. */
 export const BUSY_CPU_RATIO = 0.95;
 export const FULL_MEMORY_RATIO = 0.95;
-/** The figure of a control group leaves out the kernel's memory and the program's own pages. */
+/** Lower than `FULL_MEMORY_RATIO`, because a control group's figure excludes kernel memory and the program's own pages. */
 export const FULL_CGROUP_RATIO = 0.9;
 export const FULL_DISK_RATIO = 0.85;
 /** A node gets a warning when its database uses this share of the quota. */

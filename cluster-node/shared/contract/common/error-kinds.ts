@@ -10,7 +10,7 @@ export interface ErrorDetails {
 
 /** null: it is none of these errors. */
 export function errorKindOf({ exitReason, systemError }: ErrorDetails) {
-  // Applying the plan repairs keys and configuration files that the node may not read.
+  // Unreadable keys and configuration files do not count here, because applying the plan repairs them.
   if (exitReason === 'accessDenied' || (exitReason === undefined && isPermissionDenied(systemError)))
     return 'accessDenied';
   if (exitReason === 'diskReadOnly') return 'readOnly';

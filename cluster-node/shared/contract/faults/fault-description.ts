@@ -28,7 +28,7 @@ export interface FaultDescription {
   readonly layers?: readonly FaultLayer[];
   /** For the help and the form. */
   readonly about: string;
-  /** `votes`: the node runs, but cannot write its votes. `process`: a supervisor or systemd must start another one. */
+  /** `votes`: the node runs, but cannot write its votes. `process`: a supervisor or systemd must start a new process. */
   readonly disables?: 'process' | 'votes';
   /** The node receives this signal as soon as the fault begins. */
   readonly signal?: 'SIGTERM' | 'SIGKILL';
@@ -82,6 +82,6 @@ export interface TrafficFaultDescription<F = object> extends FaultDescription {
   readonly verb: string;
   /** Formats the fault's settings for its title. */
   figures?(fault: F): string;
-  /** The share of the traffic that may be lost. `all`: nothing passes for certain. */
+  /** The share of the traffic that may be lost. `all`: all traffic is certain to be lost. */
   loses(fault: F): number | 'all';
 }

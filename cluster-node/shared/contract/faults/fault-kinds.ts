@@ -43,7 +43,7 @@ export const faultTtl: FaultSetting = {
   usual: 60_000,
 };
 
-/** An idle cluster writes nothing, so waiting for long would not help. */
+/** Wait only briefly for the effect, because an idle cluster writes nothing. */
 const WRITE_MET: FaultEffectCheck = {
   withinMs: 300,
   seen: 'writes to the log are affected',
@@ -111,7 +111,7 @@ export const faultDescriptions = {
     about: 'responses and events reach clients late',
     verb: 'Slow down',
     figures: delayFigures,
-    // `etcdctl` gives up after 5 s, and a new connection waits twice.
+    // `etcdctl` gives up after 5 s, and a new connection incurs the delay twice.
     loses: ({ delayMs }) => (delayMs >= 2000 ? 1 : 0),
   }),
   loseClientPackets: onClients(['loss'], ['kernel'], {

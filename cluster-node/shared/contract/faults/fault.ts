@@ -1,7 +1,7 @@
 /**
- * Faults are leases: the holder ends it at its deadline by its own monotonic clock, whatever happens to the console. A
- * separate process on the node's host holds a pause, its kernel the faults of packets; the node holds all others. They end
- * when an operator restarts the node.
+ * A fault is a lease: its holder ends it at the deadline, by its own monotonic clock, whatever happens to the console.
+ * A separate process on the node's host holds a pause, the host's kernel holds packet faults, and the node holds all
+ * other faults. Faults end when an operator restarts the node.
  */
 import * as z from 'zod';
 import type { FaultDescription, FaultSetting } from './fault-description.ts';

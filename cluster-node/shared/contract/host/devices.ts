@@ -21,7 +21,7 @@ export const storageLayerKinds = {
 export const storageLayerStates = {
   online: { level: 'ok', text: 'online' },
   unknown: { level: 'unknown', text: 'unknown' },
-  /** No member of the array is missing, as in a new array or after a power cut. */
+  /** The array is resynchronising with all members present, for example when it is new or after a power cut. */
   syncing: { level: 'warn', text: 'being synchronised' },
   errors: { level: 'warn', text: 'online, with errors' },
   rebuilding: { level: 'bad', text: 'being rebuilt' },

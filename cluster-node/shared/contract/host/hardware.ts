@@ -66,7 +66,10 @@ export const driveAttributeSchema = z.object({
   /** The vendor's own scale, where there is one: failing at or below `threshold`. */
   normalised: z.number().nullable(),
   threshold: z.number().nullable(),
-  /** Below the threshold the drive is about to fail; false: it is only old or out of bounds. null: not known. */
+  /**
+   * Whether a value below the threshold predicts a failure. false: the drive is then only old or out of bounds. null:
+   * unknown.
+   */
   isPrefail: z.boolean().nullable().default(null),
 });
 

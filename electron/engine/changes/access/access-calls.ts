@@ -11,8 +11,8 @@ const os = implement(accessCalls);
 
 export function accessHandlers(parts: LiveContext & DataParts) {
   const { store, keysOf, observations, clock } = parts;
-  // With the key, the console signs a certificate with root's rights. Without it, it needs the nodes' local socket,
-  // which came with the release that reports its certificates.
+  // With the CA key, the console can sign itself a root certificate. Otherwise it needs the nodes' local socket. That
+  // socket came in the same release as `sample.certificates`, so check for that field.
   const staysRoot = async (clusterId: string) =>
     (await keysOf(clusterId).authorityHere()).pair !== null ||
     store.listMembers(clusterId).every(({ nodeId }) => observations.node(nodeId)?.sample?.certificates !== undefined);

@@ -95,7 +95,7 @@ async function stateOf(nodes: NodesToAsk, serializable: boolean): Promise<Access
   return { node: member.name, ...value };
 }
 
-/** If a step gets no reply, its result is read back. A retry could undo another user's change in between. */
+/** If a step gets no reply, reads its result back instead of retrying, because a retry could undo another user's change. */
 async function make(nodes: NodesToAsk, step: AccessStep, password: string): Promise<void> {
   try {
     await askNodes({ ...nodes, mayChange: true, isUnguarded: true, check: CHECK }, (client) =>

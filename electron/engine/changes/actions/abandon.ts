@@ -39,7 +39,7 @@ export const abandonAction: ActionKind<ActionOf<'abandon'>> = {
     const abandons = createHash('sha256').update(JSON.stringify(what)).digest('hex');
     const after = connectivityNow(status);
     const draft = { refusals, warnings: effects, after, undo, abandons };
-    // The draft's warnings say what abandoning does.
+    // Drop the warnings if the action is refused, because they describe what abandoning would do.
     if (refusals.length > 0) return { ...draft, warnings: [] };
     return kind === 'reseed' ? takingBack(status, draft) : draft;
   },

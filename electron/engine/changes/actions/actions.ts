@@ -87,14 +87,14 @@ const act: Change<Action, Facts, ActionContext> = {
   },
 };
 
-/** A kill does not count as a stop, because the operator needs it to end a stop that hangs. */
+/** What the action may conflict with. A kill does not count as a stop, because the operator needs it to end a stop that hangs. */
 function touchesOf(status: ClusterStatus, action: Action): ConflictScope | undefined {
   const kind = actionKindOf(action);
   const own = kind.touches?.(action, status) ?? {};
   if (own === 'all') return undefined;
   const stops = actionStepsOf(status, action).flatMap(({ stops }) => (stops && stops.verb !== 'kill' ? stops : []));
   const changes = [...(own.changes ?? []), ...stops.map(({ nodeId }) => nodePart(nodeId))];
-  // A reboot of its host would start the node again.
+  // A stop also conflicts with work on the node's host, because a reboot would start the node again.
   const stopped = status.members.find((one) =>
     stops.some(({ nodeId, verb }) => verb === 'stop' && nodeId === one.nodeId),
   );

@@ -82,7 +82,8 @@ export const clientUnlimitAction: ActionKind<ActionOf<'clientUnlimit'>> = {
   consequence: (status, { client }) => {
     const limited = limitsOf(status).map((limit) => limit.client);
     const others = limited.filter((one) => one !== client);
-    // Removing "shop" would otherwise succeed while "shop at 10.0.0.7" stays blocked, and vice versa.
+    // Look for limits with overlapping names. Otherwise removing "shop" would succeed while "shop at 10.0.0.7" stays
+    // blocked, and vice versa.
     const meant = limited.includes(client) ? [] : others.filter((one) => areNested(client, one));
     const cluster = status.cluster.name;
     const current = limitOn(status, client);
@@ -170,7 +171,7 @@ function refusalsOfLimit(status: ClusterStatus, client: string): Advice[] {
   return [advice(text, { kind: 'applyPlan', cluster: status.cluster.name })];
 }
 
-/** Samples list only the busiest clients and the largest holders. */
+/** The sampled clients that match `selector`. May be incomplete: samples list only the busiest clients and largest holders. */
 function knownMatches({ members }: ClusterStatus, selector: string) {
   const seen = members.flatMap(({ sample }) => [
     ...(sample?.clients?.top ?? []),
@@ -209,7 +210,7 @@ async function send(
   const answers = await Promise.allSettled(
     asked.map(({ hostId, nodeId }) => nodes.agents.call(hostId, 'limitClient', { nodeId, ...order })),
   );
-  // A node raises the version if it already has a later version, and may receive the limit from a peer first.
+  // Accept a higher version too: a node raises the version if it has a later one, and may get the limit from a peer first.
   const isOwn = (limit?: ActiveLimit) => limit?.rate === rate && (limit.version ?? Infinity) >= order.version;
   const confirming = (status: ClusterStatus) =>
     enforcing(status).filter(({ sample }) => {
@@ -236,7 +237,8 @@ async function send(
     return `${name} has not confirmed the change; it will receive the change when it connects to a peer.`;
   });
   notes.unshift(...stricterLimits(after, order));
-  // Samples lag behind the nodes, so the consent cannot cover a limit that was only just set.
+  // Detect a replaced limit that the preview did not show. Samples lag, so the consent cannot cover a limit that was just
+  // set.
   const isUnseen = (limit: ActiveLimit) =>
     (ttlMs === 0 || !isOwn(limit)) && limit.version !== limitOn(before, client)?.version;
   const unseen = answers

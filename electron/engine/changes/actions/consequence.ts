@@ -31,7 +31,10 @@ export function consequenceOf(observed: ObservedCluster, action: Action): Forese
   return { ...completed(status, draft), runs, words: actionLabelsOf(status, action) };
 }
 
-/** The consent to compare with the operator's. undefined: the action cannot be worse than its preview. */
+/**
+ * The current consent, to compare with the one that the operator gave. undefined: the action cannot be worse than its
+ * preview.
+ */
 export function consentToCheck({ before, after, consent }: ActionConsequence): Consent | undefined {
   const discards = consent?.abandons !== undefined || consent?.replacesLimit;
   return consent?.outage || discards || after.working < before.working ? consent : undefined;

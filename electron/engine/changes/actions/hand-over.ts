@@ -23,7 +23,10 @@ import { staysWithoutQuorum } from '../runner/stop-obstacles.ts';
 const TRANSFER_TIMEOUT_MS = 5000;
 /** The maximum number of transfer requests to one leader. */
 const MAX_ATTEMPTS = 3;
-/** If a sync takes about an election timeout, a third node often wins the target's election. It is asked next. */
+/**
+ * The maximum number of leaders to ask in turn. If a sync takes about an election timeout, a third node often wins the
+ * target's election, and must be asked next.
+ */
 const MAX_LEADERS = 6;
 /** How long to wait for the new leader if leadership has moved by itself. */
 const NEXT_WITHIN_MS = 2000;
@@ -61,7 +64,7 @@ export async function runFailover(
   const ballot = await confirm(port, run, { ...at, last });
   const since = { clusterId: at.clusterId, sinceUnixMs: began - 1, signal: run.signal };
   const change = await leaderChangeAfter(port, since);
-  // If the first attempt failed, the old leader led again before the target did.
+  // Use the gap only if it ended with the target's ballot. After a failed attempt, the old leader led again in between.
   const gapMs = change?.ballot === ballot ? change.gapMs : null;
   const measured =
     gapMs !== null ? `; there was no leader for ${gapMs} ms` : tookMs !== null ? ` within ${Math.ceil(tookMs)} ms` : '';

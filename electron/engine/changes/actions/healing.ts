@@ -163,10 +163,7 @@ function stillHeld(node: DesiredMember, fault: ActiveFault): FailureError {
   });
 }
 
-/**
- * The node's active faults. null: it is not running, so it has none, because a lease ends with its process. Throws
- * AgentError.
- */
+/** The node's active faults. null: the node is not running, and its faults have ended with its process. Throws AgentError. */
 async function faultsOn(port: FaultPort, node: DesiredMember): Promise<ActiveFault[] | null> {
   const { nodeId, hostId } = node;
   const answer = await port.agents.call(hostId, 'listFaults', { nodeId }).catch(ignoreNotRunning);

@@ -98,7 +98,10 @@ async function injectOn(
   }
 }
 
-/** After an upgrade of the console, hosts keep their release until the cluster's plan is applied. */
+/**
+ * Whether the host's release is too old for the request. After a console upgrade, hosts keep their release until the
+ * next apply.
+ */
 export function isOldReleaseError(error: unknown): error is AgentError {
   return error instanceof AgentError && error.kind === 'badRequest';
 }

@@ -22,7 +22,7 @@ export interface NodeActionContext {
   readonly clusterId: string;
   readonly nodeId: string;
   readonly member: MemberStatus;
-  /** Names. */
+  /** The names of the cluster and the host. */
   readonly cluster: string;
   readonly host: string;
   readonly head: number;
@@ -95,7 +95,8 @@ export async function requestServiceState(
     throw error instanceof AgentError ? withAdvice(port, request, error) : error;
   });
   if (answer === 'unknown' || answer.state === 'unknown') return await readBack(port, request, signal);
-  // An older sample would show the node's previous state, and the next action would be judged by it.
+  // Record the answer now. Otherwise the next action would be checked against an older sample with the node's previous
+  // state.
   port.observations.takeAnswer(answer, port.clock());
   return answer;
 }

@@ -69,7 +69,8 @@ export const pauseAction: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
       step: 'Set the deadline and stop the process',
       proofs: led ? [clusterStepName('Wait for a new leader')] : [],
       proven: async () => {
-        // The pause begins only now, because starting the process that ends it took some time.
+        // Mark the stop again: the pause begins only now, because starting the helper process that resumes the node took
+        // some time.
         markLeaderStopped(nodes, began);
         const otherwise = ' No other node has become the leader: writes wait until the node resumes.';
         const leader = led ? await awaitLeaderChange(nodes, run, began, { withinMs: ttlMs, otherwise }) : '';

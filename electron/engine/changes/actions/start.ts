@@ -1,4 +1,4 @@
-/** Starts one stopped node, or several at once. After a lost quorum, none can catch up until enough of them run. */
+/** Starts one stopped node, or several at once. After a loss of quorum, no node can catch up until a quorum runs again. */
 
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { NodePort } from '../../monitoring/live/node-port.ts';

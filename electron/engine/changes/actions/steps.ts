@@ -16,7 +16,7 @@ export function actionStepsOf(status: ClusterStatus, action: Action): readonly A
   return 'run' in kind ? [{ title: action.kind, says: [], run: (port, run) => kind.run(port, run, action) }] : [];
 }
 
-/** For a drill, which has its own admission and audit entry. */
+/** Runs an action as a step of a drill. The drill has its own admission checks and audit entry. */
 export async function runInDrill(
   port: ActionPort,
   run: OperationRun,

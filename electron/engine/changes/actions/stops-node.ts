@@ -23,7 +23,7 @@ import {
 
 interface Stop {
   readonly verb: PlannedStop['verb'];
-  /** `usual`: what the loss of any node means. */
+  /** `usual`: the default consequence of losing this node. */
   readonly consequence: (status: ClusterStatus, member: MemberStatus, usual: ConsequenceDraft) => ConsequenceDraft;
   /** The action's line in the preview. */
   readonly says: (member: MemberStatus) => string;
@@ -32,7 +32,7 @@ interface Stop {
 
 type OfNode = { readonly clusterId: string; readonly nodeId: string };
 
-/** The parts of an `ActionKind` that follow from the stop. */
+/** The `ActionKind` members that are the same for stop, restart and kill. */
 export function nodeStopBehaviour<Kind extends 'nodeStop' | 'nodeRestart' | 'nodeKill'>(kind: Kind, stop: Stop) {
   const verb = upperFirst(stop.verb);
   return {

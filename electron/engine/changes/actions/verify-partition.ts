@@ -13,7 +13,7 @@ export const VERIFY_STEP: StepName = { hostId: null, host: null, step: 'Check th
 const BITE_WITHIN_MS = 3000;
 const INSPECT_INTERVAL_MS = 50;
 
-/** For a partition that cuts no link between two running nodes. No message is sent that could be dropped. */
+/** Explains why a partition cannot be verified: it cuts no link between two running nodes, so no message can be dropped. */
 export function whyUnverified(observed: ObservedCluster, idle: readonly MemberStatus[]): string {
   const why = idle.map((one) => `${one.name} ${whyCannotInject(observed, one)}`);
   return `not confirmed yet: nothing is sent on the cut links${why.length > 0 ? `, since ${formatList(why)}` : ''}`;

@@ -66,7 +66,7 @@ export function newestDuties(nodes: readonly FoundNode[]): DutiesFile | null {
   );
 }
 
-/** The duties that the record names. A record of 0.5.0 names none, and then a majority of the members must agree. */
+/** The duties whose digest is in the record. Records of 0.5.0 have no digest, so a majority of the members must agree instead. */
 export function trustedDuties({ members, progress }: ClusterRecord, nodes: readonly FoundNode[]): DutiesFile | null {
   const byDigest = Map.groupBy(
     nodes.flatMap(({ duties }) => duties ?? []),

@@ -88,8 +88,8 @@ export class RecordSyncer {
   }
 
   /**
-   * Returns when the copy is current, as far as the hosts answer. false: none has answered. `isForced`: also reads the
-   * hosts whose last sample, which is up to a second old, showed nothing new. Never throws.
+   * Updates this console's copy from the hosts that answer. false: no host has answered. `isForced`: also reads hosts
+   * whose last sample, which may be a second old, showed no change. Never throws.
    */
   async follow(clusterId: string, { isForced = false } = {}): Promise<boolean> {
     const { store, auditCopies } = this.#parts;

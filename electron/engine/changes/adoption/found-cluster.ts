@@ -232,7 +232,7 @@ function differencesOf(
     ...Object.values(settingTexts).map(({ label, show }): [string, Shown, Shown] => [
       `its ${label.toLowerCase()}`,
       show(cluster.settings ?? {}),
-      // The configuration does not have the names in the certificates.
+      // A node's configuration does not contain `tlsSans`, so use the record's value.
       config && show({ ...config, tlsSans: cluster.settings?.tlsSans }),
     ]),
     ['its release', cluster.releaseVersion, node.releaseVersion],

@@ -83,7 +83,7 @@ export class HostReadings {
     );
   }
 
-  /** Waiting for a host whose login has failed would delay every call. */
+  /** False for a host whose login has failed, because waiting for it would delay every call. */
   #mayAnswer(hostId: string): boolean {
     return this.#parts.hosts.view(hostId).reachability.failure === null;
   }
@@ -103,7 +103,7 @@ export class HostReadings {
     const { store, clock } = this.#parts;
     const { hostId, name: host } = at.host;
     const ask = { holder: lockHolderOf(store), signal: this.#signal, log: null };
-    // The status says why a host does not answer.
+    // Ignore the error: the status already says why a host does not answer.
     const { kept } = await readHostRecord(this.#parts, at, ask).catch(() => ({ kept: null }));
     const digest = kept?.recordText ? recordDigestOf(kept.recordText) : null;
     const before = this.#readings.get(hostId);
@@ -138,7 +138,7 @@ export class HostReadings {
     return answers.length > 0 && answers.length === this.hostCount && answers.every(({ digest }) => digest === null);
   }
 
-  /** The lock of another console's operation. Most hosts must agree, because a host that was down keeps old locks. */
+  /** The other console that holds the lock. Most hosts must agree, because a host that was down may keep a stale lock. */
   lockOwner(): LockOwner | undefined {
     const nowUnixMs = this.#parts.clock();
     const answers = this.#hostIds

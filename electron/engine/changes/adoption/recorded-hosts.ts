@@ -11,8 +11,8 @@ import type { HostScanResult } from './found-on-host.ts';
 export type RecordedMember = ClusterRecord['members'][number];
 
 /**
- * The host on which the node was found. Otherwise the host that had it before, at its present address. Otherwise a
- * host with the address in the record.
+ * Prefers the host on which the node was found, then the node's previous host at its current address, then a host with
+ * the address in the record.
  */
 export function hostOfMember(
   store: FleetStore,
@@ -31,8 +31,8 @@ export function hostOfMember(
 }
 
 /**
- * The only host with the node's addresses, which this console reaches at another SSH port. If it has other nodes, the
- * two ports may lead to different machines.
+ * The only host that matches the node's addresses, although this console reaches it at another SSH port. null if that
+ * host has other nodes, because the two ports may then lead to different machines.
  */
 function emptiedHost(store: FleetStore, found: readonly HostScanResult[], member: RecordedMember): StoredHost | null {
   const [only, ...others] = store.listHosts().filter((host) => nodeAddressesOf(host).address === member.address);
@@ -80,8 +80,8 @@ export function hostOfNode(found: readonly HostScanResult[], nodeId: string): St
 }
 
 /**
- * The hosts by node. Adds missing hosts to the fleet, with the settings of the record. Their reachability shows
- * whether they can be reached, and their keys must be confirmed.
+ * Returns the host of each node. Adds missing hosts to the fleet with the record's settings. Connection failures appear
+ * in their reachability, and the operator must confirm their host keys.
  */
 export async function resolveMemberHosts(
   parts: ClusterContext,
@@ -100,7 +100,8 @@ export async function resolveMemberHosts(
     if (moved) await hosts.move(moved.hostId, { ...moved, address: host.address, port: host.port });
     const { hostId } =
       hostOfMember(store, found, member) ?? (await hosts.add({ ...host, auth, name: freeName(store, host.name) }));
-    // The labels decide which nodes are in the leader's site, so all consoles must plan with the same.
+    // Import changed labels: they decide which nodes are in the leader's site, so all consoles must plan with the same
+    // labels.
     const isUnchanged = nodeId in before && isDeepStrictEqual(before[nodeId]?.labels, host.labels);
     if (!isUnchanged && (usesLabels || before[nodeId]?.labels))
       store.putHost({ ...hosts.get(hostId), labels: host.labels });

@@ -19,7 +19,7 @@ import type { RecordSearchResult } from './search.ts';
 
 type Named = Pick<StoredCluster, 'clusterId' | 'name'>;
 
-/** A running operation depends on the copy of the cluster from which it was planned. */
+/** The running operation, if any, that blocks an import. It depends on the copy of the cluster from which it was planned. */
 export function runningOperationOn({ store, operations }: ClusterContext, cluster: Named) {
   const reserves = store.listNodes(cluster.clusterId).map(({ hostId }) => hostId);
   return conflictOf(operations, { cluster, touches: { reserves } });
@@ -40,10 +40,10 @@ function busy(title: string): FailureError {
 }
 
 /**
- * The cluster and the record's number change in one transaction, after the files. An operation that begins before that
- * finds the newer record when it takes the lock. `isChanging`: another console holds the lock, so the hosts' files may
- * still change. `isAdoption`: the operator has asked for this, so a single host's data is trusted. Throws FailureError
- * `busy`.
+ * Writes the files first, then updates the cluster and the record's number in one transaction. An operation that begins
+ * before that commit finds the newer record when it takes the lock. `isChanging`: another console holds the lock, so
+ * the hosts' files may still change. `isAdoption`: the operator asked for the import, so a single host's data is
+ * trusted. Throws FailureError `busy`.
  */
 export async function importClusterRecord(
   parts: ApplyContext,
@@ -128,7 +128,7 @@ function nodesIn({ found, newest }: RecordSearchResult): FoundNode[] {
     .filter((node) => node.config?.clusterId === cluster.clusterId && isMember(node));
 }
 
-/** Keeps locally stored duties that reached no node, unless the nodes have duties that are at least as new. */
+/** Imports the nodes' duties, unless this console has stored newer duties that have not reached any node. */
 async function withDuties(
   parts: ApplyContext,
   { record, theirs }: { record: ClusterRecord; theirs: DutiesFile | null },
@@ -137,7 +137,7 @@ async function withDuties(
   const { cluster } = record;
   const { dir } = parts.keysOf(cluster.clusterId);
   const stored = parts.store.getCluster(cluster.clusterId);
-  // The hosts' copy replaces damaged secrets.
+  // If the local secrets are damaged, the hosts' copy replaces them.
   const own = stored && (await loadDuties(dir, stored).catch(() => null));
   if (!theirs || theirs.duties.revision < (own?.duties.revision ?? 0)) return commit(stored?.duties);
   await saveDutySecrets(dir, theirs, () => commit(theirs.duties));
@@ -173,7 +173,7 @@ function keepCluster(
   store.putUnfinishedChanges(clusterId, unfinished);
 }
 
-/** An interrupted or failed operation must be continued, here as well. */
+/** The lifecycle after importing a record. An interrupted or failed operation must be continued on this console too. */
 function lifecycleAfter({ lastOperation: { kind, result }, progress }: ClusterRecord): StoredCluster['lifecycle'] {
   if (kind === 'clusterDestroy') return 'destroying';
   const needsNoApply = ['clusterRestart', 'membersChange', 'setAsideDelete', 'certificatesRotate', 'dutiesChange'];
@@ -183,7 +183,10 @@ function lifecycleAfter({ lastOperation: { kind, result }, progress }: ClusterRe
   return progress?.lifecycle === 'provisioning' ? 'incomplete' : (progress?.lifecycle ?? 'provisioned');
 }
 
-/** During an upgrade, the record names a release that the hosts may not have yet. */
+/**
+ * While another console is changing the cluster, keeps existing agents: the record may name a release that the hosts do
+ * not have yet.
+ */
 function attachAgents({ store, agents, hosts }: ApplyContext, clusterId: string, isChanging: boolean): void {
   for (const { hostId } of store.listNodes(clusterId))
     if (!isChanging || agents.stateOf(hostId) === null)

@@ -12,7 +12,7 @@ import { alertSettingsChange, receiverNamed } from './changes.ts';
 import { alertRules } from './rules.ts';
 
 const os = implement(alertCalls);
-/** A node's timeout for a mail server is longer than a user would normally wait. */
+/** Long enough to outlast a node's timeout for a mail server, which is longer than a user would normally wait. */
 const TEST_WITHIN_MS = 120_000;
 
 export function alertHandlers(parts: ProvisioningParts) {

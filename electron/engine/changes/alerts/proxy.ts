@@ -8,7 +8,7 @@ export function proxySettingsOf({ url, user, except }: NewProxy): ProxySettings 
   return { url: new URL(url).origin, ...(user !== undefined && { user }), except };
 }
 
-/** A stored password is used for no other proxy and no other user. */
+/** Returns the stored password only if both the proxy's URL and the user are unchanged. */
 export function storedProxyPassword(
   { duties, secrets }: WantedDuties,
   { url, user }: ProxySettings,

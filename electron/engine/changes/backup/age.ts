@@ -84,7 +84,7 @@ export async function decrypt(
   };
   try {
     const plain = await open().catch(() => {
-      // The library's message may quote the key.
+      // Discard the library's message, because it may quote the secret key.
       const message = `The specified secret key does not decrypt ${name}, or the beginning of that file is damaged.`;
       throw new FailureError({ ...needsIdentityError(name).failure, message });
     });

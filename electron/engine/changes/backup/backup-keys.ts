@@ -36,7 +36,7 @@ export async function keysOfBackup(path: string, content: BackupContent): Promis
   if ('format' in content && content.format === 'etcd') return keysOfDatabase(path, content.snapshotBytes);
   const keys: KeyDigests = new Map();
   const reader = new SnapshotKeys((key, value) => keys.set(textOf(key), digestOf(value)));
-  // The file has just been verified, and hashing costs more than all the rest.
+  // Read the snapshot without verifying it again: the file has just been verified, and hashing would dominate the cost.
   const start = 'format' in content ? 0 : BACKUP_MAGIC_BYTES.length;
   const chunks = createReadStream(path, { start, end: start + content.snapshotBytes - 1, highWaterMark: 1 << 20 });
   for await (const bytes of chunks as AsyncIterable<Buffer>) reader.add(bytes);

@@ -45,7 +45,10 @@ function kindOf(there: Stats): string {
   return there.isFIFO() || there.isSocket() ? 'a pipe or socket' : 'a device';
 }
 
-/** `fill` must end the file. Throws FailureError `fileNotWritten` if this computer is at fault, else what `fill` throws. */
+/**
+ * `fill` must end the stream. Throws FailureError `fileNotWritten` for a local write error, and otherwise rethrows the
+ * error of `fill`.
+ */
 export async function writeIntoFile(
   path: string,
   fill: (file: Writable) => Promise<unknown>,
@@ -56,9 +59,9 @@ export async function writeIntoFile(
   try {
     await Promise.all([finished(file), fill(file)]);
   } catch (error) {
-    // The bytes written so far show the caller where the source failed.
+    // Flush the bytes written so far, because they show the caller where the source failed.
     if (file.writableEnded) await finished(file).catch(() => undefined);
-    // A pipeline also hands the errors of its source to the file.
+    // A pipeline passes its source's errors to the file stream too, so check the syscall to tell them from write errors.
     const cause: NodeJS.ErrnoException | null = file.errored;
     throw cause && ['open', 'write', 'close'].includes(cause.syscall ?? '') ? notWritten(path, cause) : error;
   } finally {

@@ -120,7 +120,10 @@ export function listTakenBackups(parts: BackupParts, clusterId: string | null): 
   );
 }
 
-/** Returns a warning if the list cannot be saved. The backup may have filled the disk, but is itself complete. */
+/**
+ * Adds the backup to the list. A failure is only a warning, because the backup may have filled the disk but is itself
+ * complete.
+ */
 function keepInList(parts: BackupParts, taken: Omit<ListedBackup, 'isThere'>): string {
   try {
     parts.store.putDocument(TAKEN.kind, taken.path, takenBackupSchema.parse(taken));

@@ -21,7 +21,10 @@ import { timeoutsMs } from '../../state/failures/limits.ts';
 export const LIST_LIMITS = { patienceMs: timeoutsMs.doubtfulDisk };
 export const READ_LIMITS = { patienceMs: timeoutsMs.script };
 
-/** Exit code of `timeout`. Listings time out on the host, or each would leave a process stuck on a hung mount. */
+/**
+ * Exit code of `timeout`. The timeout runs on the host, because otherwise each listing of a hung mount would leave a
+ * stuck process.
+ */
 export const FOLDER_HANGS_EXIT_CODE = 124;
 const HANGS_AFTER_SECONDS = 15;
 const MAX_LISTING_SECONDS = 600;
@@ -81,9 +84,9 @@ export const listSegmentFiles: ReadingScript<AtPath & { clusterId: string }, voi
     const folder = shellQuote(segmentFolderOf(at.clusterId));
     const probe = endedIfHanging([...enter(at), `[ ! -e ${folder} ] || ls -f ${folder} > /dev/null`].join('; '));
     const print = String.raw`\( -readable -printf '%p %s\n' -o -printf '%p %s unreadable\n' \)`;
-    // Sizes and permissions cost NFS a round trip for each file, so only the probe has the short time limit.
+    // `find` gets a longer time limit than the probe, because on NFS each file's size and permissions cost a round trip.
     const find = `timeout ${MAX_LISTING_SECONDS} find ${folder} -ignore_readdir_race -maxdepth 1 -type f ${print}`;
-    // After the segments, because a receipt is written before its segment.
+    // List the receipts after the segments, because a receipt is written before its segment.
     const receipts = shellQuote(toReceiptPath(segmentFolderOf(at.clusterId)));
     const links = `[ ! -r ${receipts} ] || exec timeout ${MAX_LISTING_SECONDS} find ${receipts} -ignore_readdir_race -maxdepth 1 -name '*.l*-*.m*'`;
     return commandOf(
@@ -94,7 +97,10 @@ export const listSegmentFiles: ReadingScript<AtPath & { clusterId: string }, voi
   read: noOutput,
 };
 
-/** Prints the files in `$names`. Unlike `cat`, GNU tar follows no link. A host without it needs a process for each file. */
+/**
+ * Prints the files in `$names` with GNU tar, which unlike `cat` follows no symlinks. Without GNU tar, starts a process
+ * for each file.
+ */
 const SHOW_ALL = [
   'unset TAR_OPTIONS; pack() { tar --no-recursion --hard-dereference -b 128 -cf - -T -; }',
   `if pack < /dev/null > /dev/null 2>&1; then trap 'exit 1' USR1`,
@@ -159,8 +165,8 @@ export const backupJob: ReadingScript<{ runtime: string; release: string; job: B
 };
 
 /**
- * Enters the folder and defines `plain` and `show`. The nodes' user can plant links at any moment. So root checks the
- * folder after it has entered it, and `dd` refuses a link as it opens the file.
+ * Enters the folder and defines `plain` and `show`. The nodes' user can plant symlinks at any time. So root checks the
+ * folder's real path after entering it, and `dd` refuses to open a symlink.
  */
 function enter({ path, isHomePlace }: AtPath): string[] {
   const folder = shellQuote(posix.resolve('/', path));

@@ -40,7 +40,7 @@ export interface BackupLocation extends Copy {
   /** null: of all clusters. */
   list(clusterId: string | null): Promise<(BackupMetadata | UnreadableBackup)[]>;
   read(name: string, toPath: string, signal?: AbortSignal): Promise<void>;
-  /** Without `withSizes`, flaws may go unnoticed. That is faster, and enough for a caller that reads the files. */
+  /** Omitting `withSizes` is faster, but may miss flawed segments. That is enough for a caller that reads the files anyway. */
   listSegments(clusterId: string, options?: { withSizes: boolean }): Promise<ListedSegment[]>;
   /** Writes one cluster's archived segments into a file, as formats/file-stream.ts says. */
   readSegments(names: readonly string[], toPath: string, signal?: AbortSignal): Promise<void>;
@@ -208,7 +208,7 @@ async function collected(write: (to: Writable) => Promise<unknown>): Promise<str
   return Buffer.concat(chunks).toString();
 }
 
-/** The cluster's proxy may serve only its hosts. */
+/** Runs jobs without the cluster's proxy, which may accept only the cluster's hosts. */
 function withoutProxy(route: RunJob): RunJob {
   return (job, to) =>
     route('store' in job && job.store.kind === 's3' ? { ...job, store: { ...job.store, proxy: undefined } } : job, to);

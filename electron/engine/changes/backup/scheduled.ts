@@ -59,7 +59,7 @@ export async function backupLocationsOf(
   const hosts = members.map(({ hostId }) => parts.hosts.get(hostId));
   const store = cluster.duties?.backups?.store;
   if (store === undefined) return own;
-  // The hosts need not share the folder.
+  // Read the folder through every host, because it may not be a shared folder.
   if (store.kind === 'folder')
     return [...own, ...hosts.map((host) => folderOnHost(parts, { kind: 'folder', host, path: store.path, place }))];
   const reached = destinationWithLogin(store, await parts.dutiesOf(clusterId));
@@ -131,8 +131,8 @@ export async function withSegments(listings: readonly BackupListing[]): Promise<
   const continued = stores.flatMap(({ notes }) => notes).filter(({ slot }) => slot !== undefined);
   const clusterIds = new Set(continued.map(({ clusterId }) => clusterId));
   const listed = new Map<BackupListing, BackupListing>();
-  // Hosts that see the same backups share the directory, and weeks of segments are megabytes of names.
-  // So the next host is asked only if the one before it could not read everything.
+  // Hosts that list the same backups share the directory, and weeks of segment names take megabytes. So ask the next host
+  // only if the previous host could not read everything.
   const listShared = async (sharing: readonly BackupListing[]) => {
     for (const one of sharing) {
       const { pieces, failed } = await segmentsOf(one.place, clusterIds);

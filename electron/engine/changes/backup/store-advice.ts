@@ -15,7 +15,10 @@ const remedies: Readonly<Record<MissingSetting, readonly [Remedy['kind'], string
   proxy: ['setProxy', "Check the cluster's proxy, its credentials and its exceptions, then try again."],
 };
 
-/** Returns a failure's fields. `cluster`: the cluster that lacks the setting. Without it, the request lacks it. */
+/**
+ * The next step and remedy for a missing setting. `cluster`: the cluster that lacks the setting. If omitted, the
+ * request lacks it.
+ */
 export function missingSettingAdvice(lack: MissingSetting | undefined, cluster?: string) {
   if (lack === undefined) return undefined;
   const [kind, nextStep] = remedies[lack];

@@ -156,7 +156,7 @@ async function receive(
     }
     slot ??= snapshotSlotIn(blob);
     if (slot === null) throw new Error('its data does not begin like a snapshot');
-    // The size comes with the second chunk.
+    // The snapshot's size is known only after the second chunk.
     if (beginning.length < 2) {
       beginning.push(blob);
       aboutBytes = snapshotSizeIn(Buffer.concat(beginning));

@@ -36,7 +36,7 @@ interface Done extends ClusterStepContext, RotationProgress {
   readonly before: KeysCondition;
 }
 
-/** A sample taken during a failed start still reports "running", so the sample alone is not enough. */
+/** Also excludes the nodes in `hosts.down`, because a sample taken during a failed start still reports "running". */
 function runningNodes({ parts, cluster }: ClusterStepContext, { hosts }: RotationProgress): NodeOnHost[] {
   const status = parts.nodes.status(cluster.clusterId);
   return reachedRecipients(hosts).filter(
@@ -126,7 +126,7 @@ async function seeQuorum(work: ClusterStepContext, progress: RotationProgress): 
   const isExpected = isMajority(running, hosts.all.length);
   const timeoutMs = isExpected ? timeoutsMs.start : timeoutsMs.nextSample;
   const wait = { clusterId: cluster.clusterId, timeoutMs, signal: run.signal };
-  // The last samples of hosts that have just failed still show a quorum.
+  // If no quorum is expected, count only new samples: the last samples of hosts that have just failed still show a quorum.
   const sinceUnixMs = isExpected ? 0 : parts.nodes.clock();
   const heardOf = ({ members }: ClusterStatus) =>
     members.filter(({ observation }) => (observation?.observedAtUnixMs ?? 0) > sinceUnixMs).length;
@@ -150,7 +150,7 @@ async function describeEnding(done: Done): Promise<Advice[]> {
   const authority = pair.certificate;
   const finish = { kind: 'finishAuthority', cluster } as const;
   const onlyCopy = advice('This computer has the only copy of the new key: export it.', { kind: 'saveKeys', cluster });
-  // During a pause, an export still has the old key.
+  // Do not advise an export during a pause, because it would still contain the old key.
   const exportIt = ending === 'paused' || keys.isCopied(pair) ? [] : [onlyCopy];
   const named = `a new CA, ${certificateFingerprint(authority)}`;
   if (ending === 'paused' || ending === 'keptFormer')

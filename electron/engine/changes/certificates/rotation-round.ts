@@ -172,7 +172,7 @@ function enter(phase: RotationPhase): ClusterStep {
   });
 }
 
-/** From here on the new authority signs, because hosts will soon know no other. */
+/** Signs the record with the new CA from here on, because the hosts will soon trust no other CA. */
 function recordAuthority(phase: HostPhase): ClusterStep {
   return onKeys(`${stages[phase]}: sign the record with the new CA`, (_, { claim }) => claim.recordProgress());
 }
@@ -180,7 +180,8 @@ function recordAuthority(phase: HostPhase): ClusterStep {
 function install(course: Course, phase: HostPhase): ClusterStep[] {
   const { hosts, hold, isExpired } = course;
   const stage = stages[phase];
-  // Expired certificates stay on record while nodes present them: the next run must know that clients fail.
+  // Keep the stored certificates while they are expired and nodes still present them, so that the next run knows that
+  // clients fail.
   const renews = hold ? 'due' : !isExpired || phase === 'renew' ? 'invalid' : 'none';
   const note = onKeys(`${stage}: note the nodes that were left out`, (keys) =>
     keys.noteLeftOut([...hosts.leftOut.keys()].map(({ member }) => member.nodeId)),

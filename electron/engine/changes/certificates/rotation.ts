@@ -42,7 +42,7 @@ export interface RotationFacts extends NodeFacts {
   readonly isSuperseded: boolean;
   /** Certificates have expired, or the authority's key is missing. */
   readonly needsRepair: boolean;
-  /** Names of the nodes that are known to load certificates only at their start. */
+  /** Names of the nodes that are known to load certificates only at startup. */
   readonly earlier?: readonly string[];
   /** The intermediate CA that signs after the rotation, or the reason why it cannot sign. */
   readonly next?: IntermediateIssuer | FailureError | null;
@@ -91,7 +91,8 @@ export const rotationChange: Change<Order, RotationFacts, ProvisioningParts> = {
       kind: 'certificatesRotate',
       title: isLost ? `Replace the CA of ${name} without its key` : `Replace the certificates of ${name}`,
       cluster,
-      // Without valid certificates and their key, a restore or recovery can be neither continued nor begun anew.
+      // Allow a repair during an unfinished restore or recovery, which cannot be resumed or repeated without valid
+      // certificates and the CA key.
       unfinished: needsRepair && cluster.lifecycle !== 'destroying' ? 'judged' : undefined,
       refusals: refusal ? [refusal] : [],
       touches: { changes: ['nodes', 'leader'] },
@@ -213,7 +214,10 @@ function afterLostKey({ finish }: Order): string[] {
   ];
 }
 
-/** Another console could create a second CA on the other hosts. That risk is accepted only as a last resort. */
+/**
+ * Requires a majority of the hosts, or another console could create a second CA on the others. That risk is accepted
+ * only as a last resort.
+ */
 const refuseMinority = (hosts: FileRecipients): ClusterStep => ({
   title: 'Check that most hosts respond',
   risk: 'none',
@@ -230,8 +234,8 @@ const refuseMinority = (hosts: FileRecipients): ClusterStep => ({
 });
 
 /**
- * Clients of a lost CA work only while the nodes present its certificates, which cannot be reissued. So this step
- * fetches the certificates that the adoption could not read.
+ * Fetches the nodes' certificates that the adoption could not read. Clients of a lost CA work only while the nodes
+ * present that CA's certificates, which cannot be reissued.
  */
 const fetchNodeKeys = (hosts: FileRecipients): ClusterStep => ({
   title: "Fetch the nodes' certificates",
@@ -282,7 +286,8 @@ async function nextIssuer(
   if (wanted === null) return null;
   // An earlier release may have imported the intermediate. If it is already in use, renewals must still work.
   if (wanted.chain.join() !== present?.chain.join()) checkGoCompatibility(wanted.chain);
-  // The cluster's own authority can be replaced without the intermediate's key. The nodes then keep what it has signed.
+  // Replacing the cluster's own CA does not need the intermediate's key. The nodes then keep the certificates that the
+  // intermediate has signed.
   const isKept = wanted.key === null && !hasExpired && (asked.round !== 'renew' || asked.order.authority);
   const hosts = parts.store
     .listMembers(cluster.clusterId)
@@ -310,7 +315,10 @@ function refuseOtherRoot(cluster: string, { order, round, hasKey, hasExpired }: 
   });
 }
 
-/** The intermediate signs at once if its predecessor has the same root or has expired; otherwise with the new CA. */
+/**
+ * The new intermediate signs immediately if the previous one has the same root or has expired. Otherwise it takes
+ * effect together with the new CA.
+ */
 async function installIssuer({ parts, cluster }: ClusterStepContext, issuer: IntermediateIssuer | null): Promise<void> {
   const { store, keysOf, clock } = parts;
   const stored = store.cluster(cluster.clusterId);

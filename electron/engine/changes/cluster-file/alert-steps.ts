@@ -83,7 +83,7 @@ export async function alertSteps(parts: FilePlanContext, given: FileSectionInput
   return [{ title: `Alerts: ${formatList(said)}`, isDuty: true, begin }];
 }
 
-/** The server, and the login there. A secret that the cluster has is used for no other destination. */
+/** Identifies a receiver's server and login. A stored secret is reused only for the same destination. */
 function destinationOf(entry: ReceiverEntry): string {
   const { smtp = '', user, alertmanager, webhook, heartbeat } = entry;
   const server = parseMailServer(smtp);
@@ -137,7 +137,7 @@ async function receiverIn({
   return parsed.data;
 }
 
-/** `kept`: the cluster's token for exactly this URL. Another path of the same host may be somebody else's. */
+/** `kept`: the cluster's stored token for exactly this URL. Another path on the same host may belong to somebody else. */
 async function tokenIn(
   { read, files, entry, path }: Pick<FileSectionInput, 'read' | 'files'> & { entry: ReceiverEntry; path: YamlPath },
   kept: string | undefined,

@@ -103,7 +103,10 @@ function failUnlessDone(
   throw new FailureError(failure ?? { kind: 'unknownOutcome', message, nextStep: 'Apply the file again.' });
 }
 
-/** A step may leave hosts to a later step, but only an apply to the same cluster completes them. */
+/**
+ * Fails if a cluster still has skipped hosts. A step may leave hosts to a later step, but only an apply to the same
+ * cluster completes them.
+ */
 function failIfHostsAreLeft({ store }: ClusterFileParts, done: readonly Operation[]): void {
   for (const { clusterId, failure } of done.toReversed()) {
     const isUnfinished = clusterId !== null && store.getCluster(clusterId)?.lifecycle === 'incomplete';
@@ -111,7 +114,10 @@ function failIfHostsAreLeft({ store }: ClusterFileParts, done: readonly Operatio
   }
 }
 
-/** A host that does not answer is left to a later step, or keeps the files of a node that is out of the cluster. */
+/**
+ * Whether a failed step still counts as done: a later step will finish the hosts that it skipped, or an unreachable
+ * host only keeps the files of a removed node.
+ */
 function isDone(
   { store, hosts }: ClusterFileParts,
   { failure, isLast }: Pick<Operation, 'failure'> & { isLast: boolean },

@@ -82,7 +82,7 @@ export async function caSteps(
       trustStep(`Refuse the clients of ${subject} (${fingerprint})`, { kind: 'clientCaRemove', fingerprint }),
     ),
   ]);
-  // A file cannot name an intermediate that this console does not keep, so leaving it out changes nothing.
+  // Omitting the intermediate changes nothing if this console does not store it, because a file could not name it.
   if (wanted === null ? !present.ca?.name : wanted.fingerprint === present.ca?.fingerprint) return { steps };
   const keys = keysOf(clusterId);
   const issuer = file.ca === undefined ? null : cas.get(file.ca);

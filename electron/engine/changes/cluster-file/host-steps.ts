@@ -14,7 +14,7 @@ export async function contactHosts({ hosts }: FilePlanContext, wanted: readonly 
     // A failure appears in the host's reachability.
     await hosts.gather(stored.hostId, undefined, { again: true }).catch(() => null);
     if (entry.fingerprint === undefined || !hosts.isReachable(stored.hostId)) return {};
-    // For a reachable host, this only compares.
+    // For a reachable host, `trustKey` only compares the fingerprint with the known key.
     return hosts.trustKey(stored.hostId, entry.fingerprint).then(
       () => ({}),
       (error: unknown) => objectionFields([failureAsAdvice(failureOf(error))], []),
@@ -23,7 +23,7 @@ export async function contactHosts({ hosts }: FilePlanContext, wanted: readonly 
   return Promise.all(wanted.map(meet));
 }
 
-/** `clusterId`: the file's cluster. Other clusters on a changed host follow under locks of their own. */
+/** `clusterId`: the file's cluster. Other clusters on a changed host are updated under their own locks. */
 export async function hostSteps(
   parts: FilePlanContext,
   wanted: readonly FileHost[],

@@ -38,7 +38,7 @@ export async function memberSteps(
   const steps = changes.map((change, at) => {
     const assumed = quorum;
     quorum = after(quorum, change, -1 - at);
-    // The preview knows the hosts only as they are now.
+    // A preview sees the hosts only as they are now, so it cannot check a host that an earlier step changes.
     const isTouched = (host: string) => changes.slice(0, at).some((earlier) => hostsIn(earlier).includes(host));
     const isOpen = (name: string) => hosts.some((host) => host.entry.name === name && !isHostReady(parts, host));
     const isKnown = !hostsIn(change).some((name) => isTouched(name) || isOpen(name));
@@ -72,7 +72,7 @@ function hostsIn(change: NodeChange): string[] {
   return [...('node' in change ? [change.node.host] : []), ...('coming' in change ? [change.coming.host] : [])];
 }
 
-/** `slot`: stands for a new node. */
+/** The quorum after `change`. `slot`: a placeholder member slot for a new node. */
 function after({ voters, working }: AssumedQuorum, change: NodeChange, slot: number): AssumedQuorum {
   if (change.kind === 'move') return { voters, working };
   const changed = (slots: readonly number[]) => [

@@ -63,7 +63,10 @@ export async function creationSteps(
   };
 }
 
-/** The usual advice for a port in use is to stop what listens there. On a new console, that may be the file's own cluster. */
+/**
+ * Advice if both ports are in use. The usual advice is to stop the listener, but on a new console that listener may be
+ * the file's own cluster.
+ */
 export function alreadyRunningAdvice(
   cluster: string,
   nodes: readonly { host: string; peerPort: number; clientPort: number; listeners: readonly { port: number }[] }[],

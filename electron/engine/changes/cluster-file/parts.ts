@@ -27,7 +27,7 @@ export interface ClusterFileParts extends HostChangeParts {
 export type FilePlanContext = ReadOnlyContext<ClusterFileParts>;
 export type FileApplyContext = StepContext<ClusterFileParts, null>;
 
-/** Begins the change that a command would begin, so the same guards hold, but under the file's lock. */
+/** Begins the same change as the corresponding command, with the same checks, but under the lock of the file's apply. */
 export async function beginSubChange<Order, Facts>(
   { parts, asPart }: FileApplyContext,
   change: Change<Order, Facts, ProvisioningParts>,

@@ -97,7 +97,8 @@ export function showPlan(facts: ClusterFileFacts): ClusterFilePlan {
     stopsWrites: steps.some(({ stopsWrites }) => stopsWrites),
     ...(downgrade && { downgrade }),
   };
-  // Each plan for a new cluster generates new ids and picks free ports again.
+  // Omit the hosts' plan of a new cluster from the hash, because each such plan generates new ids and picks free ports
+  // again.
   const agreed = {
     ...shown,
     file,

@@ -42,7 +42,7 @@ interface DesiredCluster {
   readonly cluster: StoredCluster;
 }
 
-/** A member, and its host in the file. `answers`: now, or presumably once its host is changed. */
+/** A member with its host in the file. `answers`: the host answers now, or is expected to after it has been changed. */
 type Placed = MemberStatus & { readonly host: FileHost | undefined; readonly answers: boolean };
 
 export async function existingClusterSteps(parts: FilePlanContext, desired: DesiredCluster): Promise<FilePlanSteps> {
@@ -55,7 +55,7 @@ export async function existingClusterSteps(parts: FilePlanContext, desired: Desi
     const answers = parts.hosts.isReachable(member.hostId) || (host !== undefined && !isHostReady(parts, host));
     return { ...member, host, answers };
   });
-  // Only a quorum changes members. An apply starts the nodes, and finishes a creation or a restore.
+  // Changing members needs a quorum. An apply starts the nodes, and finishes an unfinished creation or restore.
   const needsStart = isServing(status) !== true || unfinishedGeneration(cluster) !== null;
   const started = placed.filter((one) => one.standing === 'voter' && one.answers && !lacksItsData(status, one));
   const working = needsStart ? started.map(({ memberSlot }) => memberSlot) : status.working;
@@ -68,7 +68,7 @@ export async function existingClusterSteps(parts: FilePlanContext, desired: Desi
   const isRelabelled = placed.some(({ host }) => host !== undefined && hasOtherLabels(host));
   const isNeeded =
     isOwed || (inspected?.changes ?? 0) > 0 || ((inspected === null || isRelabelled) && away.length === 0);
-  // A new node joins with the present settings.
+  // The apply cannot be predicted if both members and settings change, because a new node joins with the current settings.
   const isForeseen =
     inspected !== null &&
     (differences.length === 0 || members.steps.length === 0) &&
@@ -168,7 +168,7 @@ async function inspectHosts(
   const staying = ({ hostId }: { hostId: string }) => placed.some((one) => one.hostId === hostId && one.host);
   const hosts = plan.hosts.filter(staying);
   const changes = hosts.flatMap(({ steps }) => steps).length;
-  // An abandoned node is no member, and only an apply takes it out while its host does not answer.
+  // Count abandoned nodes too. They are not members, and while their hosts do not answer, only an apply removes them.
   const abandoned = parts.store.listLeaving(cluster.clusterId).filter(({ isAbandoned }) => isAbandoned).length;
   return {
     ...plan,
@@ -183,7 +183,7 @@ function isUnfinished(status: ClusterStatus): boolean {
   return lifecycle !== 'provisioned' || lastApplied !== undefined || hasUnrecordedMembers(status);
 }
 
-/** A node's configuration says whether it is in the leader's site. */
+/** Whether the file moves the host into or out of the leader's site, which changes its node's configuration. */
 function changesLeaderSite({ settings: { settings } }: ClusterFile, host: FileHost | undefined): boolean {
   if (settings.leaderSite === undefined || !host?.stored) return false;
   return (

@@ -61,7 +61,10 @@ function nodeEntries({ peerPort, clientPort, dataFolder, moving }: StoredMember)
   return { 'peer-port': peerPort, 'client-port': clientPort, ...(folder !== null && { 'data-dir': folder }) };
 }
 
-/** With `~` and slashes, the path also fits a colleague's computer of another system. */
+/**
+ * Writes the path with `~` and forward slashes, so that it also works on a colleague's computer with another operating
+ * system.
+ */
 function fromHome(path: string, home: string): string {
   const whole = normalize(path);
   return whole.startsWith(`${home}${sep}`) ? `~${whole.slice(home.length).replaceAll(sep, '/')}` : path;
@@ -92,7 +95,7 @@ async function hostEntry({ hosts, world }: FilePlanContext, host: StoredHost): P
   };
 }
 
-/** Ed25519 first, which a host offers first to a console that knows none of its keys. */
+/** Sorts Ed25519 first, because a host offers that key first to a console that knows none of its keys. */
 function fingerprintsOf(lines: readonly KnownHostLine[]): string[] {
   const sorted = lines.toSorted((a, b) => Number(b.keyType === 'ssh-ed25519') - Number(a.keyType === 'ssh-ed25519'));
   return [...new Set(sorted.map(({ publicKey }) => hostKeyFingerprint(Buffer.from(publicKey, 'base64'))))];

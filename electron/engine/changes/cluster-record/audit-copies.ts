@@ -51,7 +51,10 @@ const EMPTY: Copy = { state: stateOfLog(''), lines: [] };
 
 /** The longest wait for the first host. */
 const ANSWER_WITHIN_MS = 3000;
-/** Once a host has answered, the wait for another host that sends samples, and for one that is still being connected. */
+/**
+ * How long to wait for other hosts once one has answered. `ready`: a host that sends samples. `connecting`: one that is
+ * still connecting.
+ */
 const LAG_MS = { ready: 1000, connecting: 250 };
 /** Another console may write between two attempts. */
 const MAX_ATTEMPTS = 3;
@@ -71,7 +74,7 @@ interface Sampled {
 interface Target {
   readonly cluster: StoredCluster;
   readonly member: StoredMember;
-  /** Aborts when nobody waits any more. A write that has started goes on, and no other starts. */
+  /** Aborts when no caller is waiting any more. A write in progress continues, but no new write starts. */
   readonly patience: AbortSignal;
 }
 
@@ -119,7 +122,8 @@ export class AuditCopies {
       const { nodeId, clusterId } = member;
       const before = this.#sampled.get(nodeId);
       const now = { bytes: auditBytes && Math.min(auditBytes, MAX_LOG_BYTES), pid: service.pid };
-      // An unchanged size may predate this console's last write. If no size is reported, read when the node stops.
+      // Recheck an unchanged size periodically, because it may predate this console's last write. If no size is reported,
+      // read when the pid changes.
       const isDue =
         before === undefined ||
         (now.bytes === undefined
@@ -273,7 +277,8 @@ export class AuditCopies {
           if (signature !== kept.sealed.signature) audit.logs.seal(kept, { ...kept.sealed, signature });
         }
       });
-      // The hosts may have versions that were passed over because their CA was not trusted yet.
+      // Forget what was read from the hosts: they may have entry versions that were skipped because their CA was not
+      // trusted yet.
       this.#putCopies(clusterId, { trust, nodes: {} });
     }
     const unsealed = how === 'write' ? entries.filter(({ sealed }) => sealed === null) : [];

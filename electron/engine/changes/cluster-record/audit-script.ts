@@ -37,8 +37,8 @@ export interface AuditLogChange {
 }
 
 /**
- * `written`: the change was made. `added`: `text` follows what the console knew. `other`: `text` is the whole file.
- * null: the node is not installed there.
+ * `written`: the change was made. `added`: `text` was appended since the console's last read. `other`: `text` is the
+ * whole file. null: the node is not installed on the host.
  */
 export type AuditLogReply = {
   readonly kind: 'written' | 'added' | 'other';

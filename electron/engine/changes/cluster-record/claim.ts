@@ -41,7 +41,10 @@ import {
 } from './read-host-records.ts';
 import { OperationLock } from './operation-lock.ts';
 
-/** A console that reaches only former members may keep writing records there. Those must never count as newer. */
+/**
+ * Each generation's record numbers start at a multiple of this. A console that reaches only former members may keep
+ * writing records there, and those records must never count as newer.
+ */
 const RECORDS_PER_GENERATION = 1_000_000;
 /** If all hosts have lost the record, skip numbers, so that the next record is newer than any console's copy. */
 const SKIPPED_AFTER_LOSS = 10_000;
@@ -181,7 +184,10 @@ export class ClusterClaim implements ClusterLock {
     await this.#write('inProgress', null);
   }
 
-  /** Like `recordProgress`, after a generation has begun. An abandoned attempt may have used its numbers. */
+  /**
+   * Like `recordProgress`, after a generation has begun. Skips to the next block of record numbers, because an
+   * abandoned attempt may have used this block.
+   */
   async recordGeneration(): Promise<void> {
     const known = knownRecord(this.#parts.store, this.#request.cluster.clusterId)?.sequence ?? 0;
     this.#leastSequence = (Math.floor(known / RECORDS_PER_GENERATION) + 1) * RECORDS_PER_GENERATION;

@@ -49,7 +49,7 @@ export type RecordedOperation = z.infer<typeof recordedOperationSchema>;
 /** How the writing console reaches the host. Does not contain its login. */
 const recordedHostSchema = hostAddressSchema.omit({ auth: true });
 
-/** What the writing console knows beside the desired state. 0.5.0 and earlier releases ignore it, and write none. */
+/** What the writing console knows in addition to the desired state. Releases up to 0.5.0 neither read nor write this. */
 const progressSchema = z.object({
   lifecycle: storedClusterSchema.shape.lifecycle,
   wasProvisioned: storedClusterSchema.shape.wasProvisioned,
@@ -66,8 +66,8 @@ export type RecordedProgress = z.infer<typeof progressSchema>;
 
 export const clusterRecordSchema = z.object({
   /**
-   * 2: it has fields that earlier releases would drop when they write it again. They refuse it instead.
-   * 3: the cluster records changes or has done so, so a console of 0.3.0 must not install its nodes.
+   * 2: the record has fields that earlier releases would drop on rewriting it, so they must refuse it. 3: the cluster
+   * has recorded changes at some time, so a console of 0.3.0 must not install its nodes.
    */
   formatVersion: z.literal([1, 2, 3]),
   /** Increases with each write by any console. */
@@ -122,7 +122,8 @@ export function clusterRecordOf({ cluster, members, issuer, hasStamps, ...rest }
 }
 
 function formatForSettings(settings: ClusterSettings = {}): number {
-  // Every new cluster has the default backup interval. If that counted, earlier releases could adopt no new cluster.
+  // Ignore the default backup interval, which every new cluster has. Otherwise earlier releases could not adopt any new
+  // cluster.
   const isDefaultInterval = (name: SettingName) =>
     name === 'backupEveryMs' && settings[name] === newClusterSettings[name];
   const chosen = settingNames.filter((name) => settings[name] !== undefined && !isDefaultInterval(name));
@@ -199,7 +200,10 @@ export function recordDigestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
-/** Covers the secrets too. Whoever can read the record on a host can read them there. */
+/**
+ * The digest covers the secrets too. That leaks nothing: whoever can read the record on a host can also read the
+ * secrets there.
+ */
 export function digestOfDuties({ duties, secrets }: DutiesFile): string {
   return recordDigestOf(canonicalJson({ duties, secrets }));
 }

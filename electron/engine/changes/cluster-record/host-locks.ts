@@ -76,7 +76,7 @@ export class HostLocks {
         unreached.push(`${at.host.name} (${failureOf(error).message})`);
       }
     };
-    // Starts with the first lock, because waiting for a host may take longer than a lock lasts.
+    // Start renewing as soon as the first lock is taken, because waiting for another host may outlast that lock.
     this.#renewing ??= setInterval(this.#renewer(), (this.#options.lock.ttlSeconds * 1000) / 4);
     const rest = [...all];
     for (let next = rest.shift(); next !== undefined; next = said.length === 0 ? rest.shift() : undefined)

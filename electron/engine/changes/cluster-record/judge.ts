@@ -56,7 +56,10 @@ export function isNewerRecord(found: SignedRecord, { known, cluster }: RecordChe
   return !isSuperseded(found, cluster) && found.record.sequence >= (known?.sequence ?? 0);
 }
 
-/** True if a later generation has served. A console that abandoned its own recovery may have a higher record number. */
+/**
+ * True if a later generation has served. The record number cannot tell: a console that abandoned its own recovery may
+ * have a higher one.
+ */
 export function isSuperseded(
   { record }: SignedRecord,
   { beginnings = [] }: Pick<StoredCluster, 'beginnings'>,

@@ -69,7 +69,7 @@ export function memberHostsOf({ store, hosts }: ClusterContext, cluster: StoredC
   return members.map((member) => ({ cluster, member, host: hosts.get(member.hostId) }));
 }
 
-/** The host of a former member is often gone for good, and waiting for it would delay every operation. */
+/** Skips unreachable hosts of former members. They are often gone for good, and waiting for them would delay every operation. */
 export function hostsToQuery(parts: ClusterContext, cluster: StoredCluster): MemberHost[] {
   return memberHostsOf(parts, cluster).filter(({ member }) => !member.former || parts.hosts.isReachable(member.hostId));
 }

@@ -28,7 +28,7 @@ export function staleRecordFailure(seen: readonly RecordOnHost[], judging: Recor
   }
 }
 
-/** The lock of another console is more important than an expired lock. */
+/** Which lock to show if the hosts differ, lowest first. Another console's lock matters more than an expired lock. */
 const weight = { held: 0, foreign: 1, own: 2, expired: 3 } as const;
 
 function lockIn(seen: readonly RecordOnHost[]): SharedClusterRecord['lock'] {

@@ -29,7 +29,7 @@ export function provisioningParts(parts: ApplyContext): ProvisioningParts {
 export function recallReturningHosts({ store, hosts }: HostContext): void {
   hosts.onChange((hostId) => {
     if (!hosts.isReachable(hostId)) return;
-    // These clusters were destroyed here meanwhile, so any record on the host is outdated.
+    // This console has destroyed these clusters meanwhile, so mark any record on the host as outdated.
     for (const clusterId of restoreOrphanedNodes(store, hosts.get(hostId)))
       saveKnownRecord(store, clusterId, { sequence: Number.MAX_SAFE_INTEGER, digest: '' });
   });

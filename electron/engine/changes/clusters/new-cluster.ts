@@ -98,7 +98,7 @@ function planNew(options: ApplyOptions, facts: NewClusterFacts): ChangePlan<Prov
 
 function storeNew({ store, keysOf, cas, seeds }: ClusterContext, facts: NewClusterFacts): void {
   const { before: cluster, members, ca, seed } = facts;
-  // Equal plans have the same ids, so the store alone would mistake the second cluster for the first.
+  // Check the name here: identical plans have the same ids, so the store would mistake a second cluster for the first.
   if (store.listClusters().some(({ name }) => name === cluster.name))
     throw new FailureError({
       kind: 'busy',

@@ -141,7 +141,10 @@ export function planApply(options: ApplyOptions, facts: ApplyFacts): ChangePlan<
   };
 }
 
-/** After a downgrade that did not finish, only the hosts show that some nodes still have the later release. */
+/**
+ * Checks the releases installed on the hosts, because after an unfinished downgrade only they show that some nodes
+ * still have the later release.
+ */
 const refuseRestOfDowngrade: RolloutStep = {
   title: 'Refuse a downgrade that was not confirmed',
   risk: 'none',
@@ -151,7 +154,7 @@ const refuseRestOfDowngrade: RolloutStep = {
   },
 };
 
-/** Without an agreed plan, the hosts may need anything. */
+/** The preview's lines for the agreed plan. Without an agreed plan, includes the lines for every possible step. */
 function linesOf(agreed: PlanRecord | null): ApplyPreviewLines {
   const pending = agreed?.hosts.flatMap(({ steps }) => steps.map(({ change }) => change));
   const ifPending = (changes: NonNullable<typeof pending>, line: string) =>
@@ -237,7 +240,8 @@ export async function previewApply(
   const agreed = findPlan(parts, cluster.name, plan.hash);
   const runs = previewStepsOf(planApply({ agreed }, readApplyFacts(parts, cluster.clusterId)));
   const { working, voters, quorumSize } = status;
-  // Above the quota, a restart may be the only repair. In other cases, the restart waits for the other nodes.
+  // Above the quota, a restart may be the only repair, so it may stop writes. Otherwise a restart waits for the other
+  // nodes.
   const stopsWrites =
     hasRestarts(plan) && isAboveQuota(status) && working.length <= quorumSize && !needsEveryVoter(status);
   const outage = `Only ${working.length} of ${voters.length} voters are working, so quorum is lost during each restart: reads, deletes and leases also stop for a few seconds.`;

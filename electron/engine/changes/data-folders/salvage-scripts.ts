@@ -131,7 +131,7 @@ while [ ! -e "$data" ]; do data=$(dirname -- "$data"); done
 async function salvage({ place, runtimeVersion, programPath }: SalvageInput, words: readonly string[]): Promise<Shell> {
   const [root = ''] = place.roots;
   const bundle = await readFile(programPath, 'utf8');
-  // Wrapped in a function, because the names of a script on standard input would be global.
+  // Wrap the bundle in a function, because the top-level variables of a script read from stdin would be global.
   const packed = await promisify(gzip)(`(function () {${bundle.replace(/^#!.*/, '')}\n})();\n`);
   return {
     // An interrupted upgrade may have left another runtime than the cluster's.

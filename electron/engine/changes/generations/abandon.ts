@@ -99,7 +99,10 @@ function hasBegun(cluster: StoredCluster): boolean {
   return stage === 'begun' || stage === 'served';
 }
 
-/** A node whose host was unreachable has fenced itself if it has since contacted the new generation. */
+/**
+ * Treats all members as fenced: a node whose host was unreachable has fenced itself if it has since contacted the new
+ * generation.
+ */
 function withAllFenced(order: ReseedOrder, members: readonly StoredMember[]): ReseedOrder {
   const others = members.filter(({ nodeId }) => !order.fenced.some((one) => one.nodeId === nodeId));
   return { ...order, fenced: [...order.fenced, ...others.map(({ nodeId }) => ({ nodeId, didRun: true }))] };
@@ -184,7 +187,7 @@ async function mayHaveServed(
     const surveys = await Promise.all(nodes.map(survey));
     const some = surveys
       .filter(({ generationId }) => generationId === generationIdOfOrder(cluster, order))
-      // A write is on the disks of a majority before it is acknowledged, in a slot after the seed's.
+      // Any acknowledged write is on the disks of a majority, in a slot after the seed's last slot.
       .some(({ chosenUpTo, accepted, damaged }) => chosenUpTo > seed.slot || accepted.length + damaged.length > 0);
     return { state: 'succeeded', detail: some ? 'new writes found' : 'no new writes', found: some };
   });
@@ -215,7 +218,10 @@ function hasServed({ cluster: { name } }: ClusterStepContext, { command }: Resee
   });
 }
 
-/** With its old configuration, a node rejects the new generation's data. Resuming rewrites the new configuration. */
+/**
+ * Restores the node's old configuration, with which it rejects the new generation's data. Resuming writes the new
+ * configuration again.
+ */
 async function stopForGood({ parts, cluster, claim, log }: ClusterStepContext, order: ReseedOrder, on: ConnectedNode) {
   const { member, place } = on;
   const reading = { signal: claim.run.signal, log };

@@ -22,8 +22,8 @@ export function isOutdated(
 }
 
 /**
- * A node that is not of an earlier generation is left alone. Such a node is `current` if it is a member, and a `rival`
- * if it is a former member: another console then gave it that generation.
+ * Only a node of an earlier generation is `stopped`. Any other node is `current` if it is a member, or a `rival` if it
+ * is a former member, to which another console must have given that generation.
  */
 export type FenceResult = 'stopped' | 'current' | 'rival';
 

@@ -115,14 +115,15 @@ export const stopGeneration: Script<StopInput> = {
   read: noOutput,
 };
 
-/** A first-start record that matches no disk. */
+/** A first-start record whose incarnation matches no disk, so that the node detects that its data is lost. */
 export function lostDiskStartRecord(nodeId: string, bornAtUnixMs: number): string {
   return `${JSON.stringify({ nodeId, incarnation: 'lost', bornAtUnixMs })}\n`;
 }
 
 /**
- * The restore or recovery may have installed the node on a wiped host. With its previous configuration, the node would
- * treat its next start as its first, and a majority of such nodes would serve an empty database.
+ * Records that the node has lost its data, in case the restore or recovery installed it on a wiped host. Otherwise,
+ * with its previous configuration, it would treat its next start as its first, and a majority of such nodes would serve
+ * an empty database.
  */
 function noteLostData({ place, member, dataDir }: Node, votedIn: NonNullable<StopInput['votedIn']>): string {
   const firstStart = shellQuote(firstStartPathOf(place.node(member.nodeId), votedIn.number));
@@ -194,7 +195,7 @@ done
 aside=\${aside%.part}`;
 }
 
-/** The superblock identifies the files' owner, so it is deleted last. An interrupted first start leaves none. */
+/** Deletes the superblock last, because it identifies the files' generation. An interrupted first start leaves no superblock. */
 const deleteGeneration = `is_old() { [ -e "$data/superblock" ] || [ -e "$data/${FORMER_SUPERBLOCK}" ] || [ -e "$data/${SUPERSEDED_FILE}" ]; }
 if grep -sqaF -- "\\"$id\\"" "$data/superblock" || { [ -d "$aside" ] && ! is_old; }; then
   for entry in "$data"/*; do
@@ -204,7 +205,10 @@ if grep -sqaF -- "\\"$id\\"" "$data/superblock" || { [ -d "$aside" ] && ! is_old
   rm -f -- "$data/superblock"
 fi`;
 
-/** While the folder's name ends with ".part", the data is partly in it and partly in the data folder. */
+/**
+ * Moves the set-aside data back. While its folder's name ends with ".part", the data is split between that folder and
+ * the data folder.
+ */
 const putBack = `if [ -d "$aside" ] && ! is_old; then mv -T -- "$aside" "$aside.part"; sync "$data"; fi
 if [ -d "$aside.part" ]; then
   for entry in "$aside.part"/*; do
@@ -215,7 +219,7 @@ if [ -d "$aside.part" ]; then
   rmdir -- "$aside.part"
 fi`;
 
-/** Another generation's fence stays. */
+/** Removes the fence, unless it belongs to another generation. */
 const unfence = `if [ ! -s "$data/${SUPERSEDED_FILE}" ] || grep -qxF -- "$id" "$data/${SUPERSEDED_FILE}"; then
   [ ! -f "$data/${FORMER_SUPERBLOCK}" ] || mv -T -- "$data/${FORMER_SUPERBLOCK}" "$data/superblock"
   rm -f -- "$data/${SUPERSEDED_FILE}"

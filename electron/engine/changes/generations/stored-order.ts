@@ -20,7 +20,7 @@ export async function abandonUnderLock(work: ClusterStepContext, order: ReseedOr
   return stepResultOf(await runNested(work, abandonGenerationChange, { order: abandon })).detail;
 }
 
-/** Before the generation has begun, the nodes start again on the data that they have. */
+/** If the failure came before the generation began, abandons the request, so that the nodes restart with their existing data. */
 async function afterFailure(work: ClusterStepContext, error: unknown): Promise<unknown> {
   const { parts, run } = work;
   const now = parts.store.cluster(work.cluster.clusterId);

@@ -158,7 +158,8 @@ export function pendingClusterUpdate(
   const waits = !isMajority(status.members.length - away.length, status.members.length);
   if (!moves && !homeFolderChangeIn(facts)?.hasNodes) {
     if (!waits) return null;
-    // The record names no key file. A key file that was moved locks this console out of all hosts at once.
+    // A change of only the key file needs no update, because the record names no key file. Moving that file locks this
+    // console out of all hosts at once.
     if (isDeepStrictEqual({ ...wanted, auth: before.auth }, before)) return { waits, why: null };
   }
   const they = `${formatList(away)} ${away.length === 1 ? 'does' : 'do'} not respond`;

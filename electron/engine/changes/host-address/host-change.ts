@@ -123,7 +123,7 @@ const hostChange: Change<Order, Facts, HostChangeParts, null> = {
         (line) => `${cluster.name}: ${line}`,
       );
     return {
-      // Earlier releases could not read an operation of a new kind.
+      // Reuse an existing kind, because earlier releases could not read an operation of a new kind.
       kind: 'hostFix',
       audit: { kind: 'hostChange' },
       cluster: null,
@@ -217,7 +217,10 @@ async function observeCluster(
   };
 }
 
-/** Once stored, an unsignable address would remain among the node's former addresses and block new certificates. */
+/**
+ * Refuses an address that the CA cannot sign. Once stored, it would remain among the node's former addresses and block
+ * new certificates.
+ */
 async function whyUnsignable(
   parts: Reader,
   { clusterId, name, settings }: StoredCluster,
@@ -299,7 +302,8 @@ async function unfitAddresses(
   const was = clusters.every(({ lifecycle }) => lifecycle === 'provisioned') ? hosts.gathered(before.hostId) : null;
   const ports = was === null ? [] : carried.flatMap((member) => portConflicts(member, { was, is }));
   const { refusals } = objectionsToHost(before.name, [...addressFindings(node, is), ...ports]);
-  // The login proves only its own address. With a new login, the present connection may be gone.
+  // Test the peers' paths too, because logging in proves only the SSH address. That needs the current connection, which may
+  // be gone if the login has changed.
   const isOtherPath = node.address !== nodeBefore.address || node.listenPeer !== nodeBefore.listenPeer;
   const isTried = isOtherPath && hasOwnNetwork(wanted) && hosts.isReachable(before.hostId);
   return refusals.length === 0 && isTried ? closedPathsTo(wanted, is) : refusals;

@@ -78,8 +78,8 @@ export function hostMovePreviewLines(member: StoredMember, host: StoredHost): Ap
 }
 
 /**
- * Other programs on the member's ports at its new addresses. A plan cannot tell them from the running node. But the
- * node has only one listener on each port, at the address in `was`.
+ * Finds other programs that listen on the member's ports at its new addresses. A plan cannot tell them from the running
+ * node. This can, because the node has only one listener on each port, at the address in `was`.
  */
 export function portConflicts(
   member: StoredMember,

@@ -20,7 +20,7 @@ interface Logins {
   readonly wanted: StoredHost;
 }
 
-/** A reinstalled host may have lost its nodes for good, and they can be replaced only with a login that works. */
+/** Does not refuse a reinstalled host: it may have lost its nodes for good, and replacing them needs a working login. */
 export function homeRefusals(home: HomeFolderChange, { before, wanted }: Logins): Advice[] {
   const differs = `The nodes on ${before.name} are installed in ${home.was}, but the home directory of ${wanted.user} is ${home.is}.`;
   if (home.isOldInUse) return [`${differs} Log in as ${before.user}, or as another user with the same home directory.`];

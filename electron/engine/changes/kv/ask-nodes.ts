@@ -11,9 +11,9 @@ import { advice, asNextStep, joinAdvice } from '../../state/failures/pure/advice
 import type { StoredMember } from '../../state/store/records.ts';
 
 const TIMEOUTS = { callMs: 3000, connectMs: 2000, isPatient: true };
-/** For a second attempt, at a node that was silent although it answers on its own host. */
+/** For retrying a node that timed out although its samples show that it works. */
 const SLOW_TIMEOUTS = { callMs: timeoutsMs.start, connectMs: timeoutsMs.start, isPatient: true };
-/** No further node is asked after the nodes that were reached have taken this long. */
+/** Stop trying further nodes once the failed attempts that reached a node have taken this long in total. */
 const PATIENCE_MS = 6000;
 const UNCHANGED = 'Nothing was changed.';
 const CHECK_KEY =
@@ -74,7 +74,7 @@ export async function askNodes<T>(
       failed.push({ route, error, tookMs: performance.now() - startedAtMs });
       if (error.kind !== 'refused') continue;
       if (refused === null || error.refusal !== 'notLeader') refused = refusal(nodes, member, error);
-      // Only some nodes may be out of space, older, or followers. Any other refusal would be the same on the next node.
+      // Another node may have space, run a newer release, or be the leader. Any other refusal is the same on all nodes.
       if (!['noSpace', 'unknownMethod', 'notLeader'].includes(error.refusal ?? '')) break;
     } finally {
       client.close();
@@ -107,7 +107,7 @@ interface Failed {
   readonly tookMs: number;
 }
 
-/** `failed` grows between the attempts. */
+/** Yields the routes to try. The caller appends to `failed` after each failed attempt. */
 function* attempts({ routes, isWorking }: NodesToAsk, failed: readonly Failed[]) {
   for (const route of routes) {
     const reached = failed.filter(({ error }) => error.kind !== 'notSent');

@@ -10,7 +10,7 @@ const { GET, DEACTIVATE } = AlarmRequest_AlarmAction;
 
 /** Returns the names of the alarms that have ended. Throws the errors of `askNodes`. */
 export async function disarmAlarms(nodes: NodesToAsk): Promise<string[]> {
-  // Listed once, so that an alarm that is activated meanwhile stays.
+  // List the alarms only once, so that a retry does not disarm an alarm that was raised in the meantime.
   let alarms: readonly AlarmMember[] | undefined;
   const ended = new Set<string>();
   await askNodes(

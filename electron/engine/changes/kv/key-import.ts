@@ -27,7 +27,7 @@ import type { DataParts, NodeSelector } from './nodes-to-ask.ts';
 
 /** A transaction may have 128 operations. */
 const KEYS_PER_TRANSACTION = 100;
-/** Below the lowest limit that a cluster can set for a request. A transaction is larger only if its one key is. */
+/** Below the lowest request size limit that a cluster can set. Only a transaction with a single large key exceeds it. */
 const BYTES_PER_TRANSACTION = 48 * 1024;
 const ATTEMPTS = 3;
 const EXAMPLES = 20;
@@ -35,7 +35,7 @@ const AGAIN = 'Import the same file again. Its preview shows what is left, and n
 
 interface Chunk {
   readonly pairs: KeyValuePair[];
-  /** The counts from before a write that got no reply. If the write succeeded, the next node finds equal values. */
+  /** The counts from before a write that got no reply. If that write succeeded, a retry finds its keys already equal. */
   sent: ImportCounts | null;
 }
 

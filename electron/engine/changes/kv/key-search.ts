@@ -23,7 +23,7 @@ export async function findKeys(nodesFor: NodeSelector, search: KeySearch): Promi
   return { ...answeredBy(member), ...value, found, next: encodeCursor(value.next) };
 }
 
-/** An export that has begun outlasts a short outage. */
+/** Retries every page but the first, so that a running export survives a short outage. */
 export async function exportKeys(nodesFor: NodeSelector, asked: ExportRequest): Promise<ExportPage> {
   for (let failedAtMs: number | undefined; ; await sleep(AGAIN_MS))
     try {

@@ -109,7 +109,8 @@ export async function revokeLease(
     const check = 'Once the cluster has a quorum, check whether the lease still exists. Revoking it again is safe.';
     const ask = (mayForward: boolean) =>
       askNodes({ ...nodes, mayChange: true, check }, (client) => revoke(client, { lease, plan, mayForward }));
-    // Only the leader checks atomically, but it may be out of this computer's reach, or run an older release.
+    // Try the leader first, because only it checks atomically. Allow forwarding if the leader is unreachable from this
+    // computer or runs an older release.
     const { value, isRepeated } = await ask(false).catch((error: unknown) => {
       const refusal = underlyingRefusal(error);
       if (refusal === 'notLeader' || refusal === 'unknownMethod') return ask(true);

@@ -51,7 +51,7 @@ export async function listKeys(client: EtcdClient, listing: ListKeysOptions): Pr
     return { revision: BigInt(page.revision), entries, keys: page.keys, next };
   } catch (error) {
     const refusal = error instanceof EtcdCallError && error.refusal;
-    // A range request keeps its revision readable while it runs, even during a compaction.
+    // Range requests also work around a compaction, because each keeps its revision readable while it runs.
     if (refusal === 'unknownMethod' || (refusal === 'compacted' && revision === 0n))
       return listByRanges(client, listing);
     throw error;
@@ -59,8 +59,8 @@ export async function listKeys(client: EtcdClient, listing: ListKeysOptions): Pr
 }
 
 /**
- * Uses only etcd's API, which has no folders: nodes before 0.4.0 need that. If a folder continues after a page, the rest
- * of it is only counted.
+ * The fallback for nodes before 0.4.0. It uses only etcd's API, which has no folders. If a folder extends past the end
+ * of a page, its remaining keys are only counted.
  */
 async function listByRanges(client: EtcdClient, listing: ListKeysOptions): Promise<ListedKeys> {
   const { prefix, serializable, limit } = listing;

@@ -21,7 +21,7 @@ export function rawSelection({ prefix, match = [], hidesTestKeys }: KeySelection
   return { prefix: toRawKey(prefix), match: match.map(toRawKey), hidesTestKeys: hidesTestKeys ?? !namesTestKeys };
 }
 
-/** Nodes of 0.4.0 also match parts of an author's name, and list test keys. Those changes are removed here. */
+/** Filters out the extra changes that 0.4.0 nodes return: partial matches of the author's name, and test keys. */
 export async function selectedChanges(
   client: EtcdClient,
   request: InspectionRequest<'Changes'>,
@@ -36,7 +36,7 @@ export async function selectedChanges(
   return { ...page, changes };
 }
 
-/** A node that ignores patterns would undo all keys of the prefix. Throws EtcdCallError `unknownMethod` for it. */
+/** Throws EtcdCallError `unknownMethod` if the node ignores patterns, because it would undo all keys of the prefix. */
 export async function requirePatternSupport(client: EtcdClient, { match = [] }: KeySelection): Promise<void> {
   if (match.length > 0)
     await selectedChanges(client, { ...matchAllChanges, prefix: '', match, upTo: 0, limit: 1, serializable: true });

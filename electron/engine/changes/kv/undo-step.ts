@@ -1,6 +1,7 @@
 /**
- * One step of an undo: a node says what is still to be written, and one guarded transaction writes it. The next step
- * begins at the same key, and so reads it back. Hence a step can be repeated on another node, and a whole undo run again.
+ * One step of an undo: a node reports what remains to be written, and one guarded transaction writes it. The next step
+ * starts at the same key, and so reads the result back. A step can therefore be retried on another node, and a whole
+ * undo can be run again.
  */
 import type { InspectionAnswer } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { emptyUndoCounts } from '../../../../cluster-node/shared/contract/clients/key-changes.ts';
@@ -97,7 +98,10 @@ async function advance(
 
 const spanOf = (revision: number): RevisionSpans[number] => [revision, revision];
 
-/** A revision belongs to the undo if it changed nothing else. This also covers earlier runs and lost replies. */
+/**
+ * Attributes a revision to the undo if it changed only keys that the undo restores. This also finds revisions from
+ * earlier runs and from writes whose reply was lost.
+ */
 function decide(found: Answer['undoneAt']): { own: RevisionSpans; undecided: Answer['undoneAt'] } {
   const sums = new Map<number, Answer['undoneAt'][number]>();
   for (const one of found) sums.set(one.revision, { ...one, keys: one.keys + (sums.get(one.revision)?.keys ?? 0) });

@@ -21,13 +21,16 @@ export async function writeUndoPage(client: EtcdClient, page: Page, isAtomic: bo
   return client.writeUnchanged(revision, writes.map(operationOf)).catch(planAgain);
 }
 
-/** The history was compacted after the page was planned. The next plan fails if it no longer has the earlier values. */
+/**
+ * If the history was compacted after the page was planned, reports that nothing was written. Planning the page again
+ * then fails if the earlier values are gone.
+ */
 function planAgain(error: unknown): WrittenKeys {
   if (error instanceof EtcdCallError && error.refusal === 'compacted') return NOTHING;
   throw error;
 }
 
-/** For clusters with nodes of 0.4.0. A key that has changed keeps its whole group from being written. */
+/** For clusters with 0.4.0 nodes. If one key has changed, no key in its group is written. */
 async function writeCompared(client: EtcdClient, writes: readonly Write[]): Promise<WrittenKeys> {
   const groups = undoGroups(writes);
   const success = groups.map((group) =>
@@ -42,8 +45,8 @@ async function writeCompared(client: EtcdClient, writes: readonly Write[]): Prom
 }
 
 /**
- * Nodes of 0.4.0 also plan writes to keys with a live lease. This removes them. Such a node would offer them again and
- * again, so the page ends after its first write if that is one of them.
+ * Removes writes to keys with a live lease, which 0.4.0 nodes include in their plans. Such a node would plan them again
+ * forever, so if the page's first write is removed, the next page starts after that key.
  */
 export async function withoutLeasedKeys(client: EtcdClient, page: Page): Promise<Page> {
   const [first] = page.writes;

@@ -1,4 +1,7 @@
-/** Finds the nodes that go down with a host. Every host guard uses this, because the store may not list all of them. */
+/**
+ * Finds the nodes that go down with a host. Every safety check of a host uses this, because the fleet store may not
+ * list all of the host's nodes.
+ */
 import { asSentence, formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { hostPaths, type InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
@@ -101,7 +104,10 @@ export function adoptRemedyFor({ host, cluster }: Pick<UnlistedNode, 'host' | 'c
   return { kind: 'adoptCluster', host, cluster: cluster?.name };
 }
 
-/** Describes nodes that the store does not list, or that the host did not answer. Empty: host and store agree. */
+/**
+ * Returns warnings if the host has nodes that this console does not know, or could not be asked. Empty if the host's
+ * answer matches the fleet store.
+ */
 export function describeHostNodes({ host, unlisted, unasked }: HostNodes): string[] {
   const memory = (why: FailureError) =>
     `${host} could not be asked which nodes it has, so this answer is from this console's memory. ${asSentence(why.failure.message)}`;
@@ -111,7 +117,7 @@ export function describeHostNodes({ host, unlisted, unasked }: HostNodes): strin
   ];
 }
 
-/** null: no node is known to be hidden. */
+/** The error for a host that has nodes which this console cannot read. null: no such node is known. */
 export function hiddenNodesError({ host, unasked, hasHidden }: HostNodes): FailureError | null {
   if (unasked === null || !hasHidden) return null;
   const message = `${host} has nodes in the system installation mode, and it is unknown whether their clusters can spare them. ${unasked.failure.message}`;

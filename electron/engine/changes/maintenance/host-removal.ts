@@ -4,7 +4,7 @@ import { type HostNodesParts, nodesOnHost, describeHostNodes } from './host-node
 
 export async function previewRemoval(parts: HostNodesParts, hostId: string): Promise<HostRemovalPreview> {
   const found = await nodesOnHost(parts, hostId);
-  // A second entry for the same machine shows the nodes of the first, which stay in the fleet.
+  // If the fleet lists one machine twice, each entry also finds the other's nodes. Ignore those: they stay in the fleet.
   const unlisted = found.unlisted.filter(({ nodeId }) => parts.store.getMember(nodeId) === null);
   return {
     unlisted: [

@@ -15,8 +15,8 @@ import type { RebootHost } from './reboot.ts';
 import { isUnlistedDown, startUnlisted } from './unlisted-node.ts';
 
 /**
- * Runs the operator's command. The output goes to a file without a name, so that a lost connection does not break an
- * upgrade with SIGPIPE.
+ * Runs the operator's command. Its output goes to an unlinked temporary file, so that a lost connection does not kill
+ * an upgrade with SIGPIPE.
  */
 export const runCommand: Script<string> = {
   name: 'runCommand',
@@ -213,7 +213,7 @@ export class SshRebootHost implements RebootHost {
   }
 }
 
-/** Ignores a slow start, because replaying a long log takes time. The later wait for catch-up decides. */
+/** Ignores a start timeout, because replaying a long log takes time. The later wait for catch-up detects real failures. */
 function unlessSlow(error: unknown): void {
   if (failureOf(error).kind !== 'timeout') throw error;
 }

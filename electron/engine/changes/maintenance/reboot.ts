@@ -22,7 +22,7 @@ export interface RebootHost {
   /** The host is a lab host that Synod created on this computer. */
   readonly isOfLab: boolean;
   readonly isInMaintenance: boolean;
-  /** For a preview: the nodes that this console does not know about, or that the host cannot be asked. */
+  /** Warnings for a preview: the host has nodes that this console does not know, or it could not be asked. */
   remarks(): Promise<readonly string[]>;
   identify(): Promise<MachineIdentity>;
   /** Throws unless Synod has root there and can bring the nodes back. */
@@ -183,7 +183,10 @@ function continued(step: RebootStep, left: readonly HostFacts[]): RebootStep {
   });
 }
 
-/** Refuses the console's own computer under any name or address, and a container that shows its boot id. */
+/**
+ * Returns the host's boot id. Refuses the console's own computer under any name or address, and any container that has
+ * this computer's boot id.
+ */
 function bootIdOf({ parts, host: { name, isOfLab } }: OnHost, seen: MachineIdentity): string {
   const own = parts.ownIdentity();
   const nextStep = 'Omit this host. To reboot it manually, put it into maintenance first.';

@@ -171,7 +171,7 @@ function refusalsOf(input: MembersSituation, quorums: readonly QuorumAtStage[]):
   ];
 }
 
-/** An unfinished move must first end at its original destination. */
+/** An unfinished move must be completed to its original destination before the data can move elsewhere. */
 function moveRefusals({ status, member, hosts }: MembersSituation, to: string | null): Advice[] {
   if (member === null || hosts.present === null) return [];
   const { moving, dataFolder, name } = member;
@@ -290,7 +290,7 @@ export function describeDataFolder(folder: string | null): string {
   return folder ?? 'the default data directory';
 }
 
-/** Nodes whose state is unknown, apart from this member. null: there are none. */
+/** A sentence that names the nodes other than `member` whose state is unknown. null: there are no such nodes. */
 function unheardOf(status: ClusterStatus, member: StoredMember | null): string | null {
   const unheard = status.members.filter((one) => one.alive === null && one.nodeId !== member?.nodeId);
   if (unheard.length === 0) return null;

@@ -23,7 +23,7 @@ export type MembersChangeInput = MembersChange & { readonly assumed?: AssumedQuo
 
 export interface MembersFacts extends MembersSituation {
   readonly cluster: StoredCluster;
-  /** What another console has changed meanwhile. The hosts are only asked if the change is refused. */
+  /** Set if another console has changed the cluster meanwhile. This is checked on the hosts only for a refused change. */
   readonly behind: Advice | null;
   /** null: this console can issue certificates. */
   readonly missingKey: FailureError | null;

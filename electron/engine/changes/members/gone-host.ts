@@ -33,7 +33,7 @@ export async function forgetNodesOn(
   const members = store.listMembersOnHost(hostId);
   const counted = members.find((member) => !isRemovedMember(store, member));
   if (counted !== undefined) throw hostInUseError(store, host, counted);
-  // Abandoning a recovery makes its former members members again.
+  // Refuse during an unfinished recovery, because abandoning it would put its former members back into the cluster.
   for (const { clusterId } of members) refuseIfUnfinished(blockingReseedAdvice(nodes.status(clusterId)));
   if (confirmName !== host.name)
     throw new FailureError({

@@ -149,8 +149,8 @@ function promote(work: ClusterStepContext, { memberSlot, nodeId, name }: StoredM
 }
 
 /**
- * The first change when a node is added: it is stored, and the cluster is locked.
- * Stores the node first, so that its host is locked too. Throws FailureError; then the node is stored as before.
+ * The first step of adding a node. Stores the node and then locks the cluster, so that the lock covers the node's host.
+ * If locking throws FailureError, the node's stored entry is rolled back.
  */
 async function enlistMember(work: ClusterStepContext, member: StoredMember): Promise<void> {
   const { store } = work.parts;

@@ -46,7 +46,7 @@ interface Leaving extends Record<'handOver' | 'remove' | 'clean' | 'forget', Clu
   readonly cleaning: () => Cleaning;
 }
 
-/** The steps for the node that leaves. The host of a replaced node may be dead, which is only reported. */
+/** The steps for the node that leaves. A replaced node's host may be dead, so its failed cleanup is only reported. */
 export function leaveSteps(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned: 'fail' | 'report' }): Leaving {
   const { member, host } = outgoingMemberOf(facts);
   const { cluster } = facts;
@@ -112,7 +112,10 @@ function remove(work: ClusterStepContext, member: StoredMember): Promise<void> {
   });
 }
 
-/** A removal takes no maintenance lock: the node stops only once it is no voter, and the leader refuses a removal that costs the quorum. */
+/**
+ * A removal needs no maintenance lock: the node stops only after it has lost its vote, and the leader refuses a removal
+ * that would break the quorum.
+ */
 async function checkConsent({ parts, run, consent }: ClusterStepContext, member: StoredMember) {
   if (consent === undefined) return;
   const { clusterId } = consent;
@@ -121,7 +124,7 @@ async function checkConsent({ parts, run, consent }: ClusterStepContext, member:
     // The members were compared at the start. Since then, only this operation has changed them.
     return changesSinceConsent({ ...consent, members: facts.members }, facts, now);
   };
-  // The audit log has another console's stop before the samples or the leader show it.
+  // If another console stops a node, the audit log shows that before the samples or the leader do.
   const sinceUnixMs = parts.nodes.clock();
   const isStopUnseen = ({ members, stops }: ClusterStatus) =>
     members.some(
@@ -141,7 +144,7 @@ async function checkConsent({ parts, run, consent }: ClusterStepContext, member:
 async function refuseNewRival({ parts, cluster, run }: ClusterStepContext, member: StoredMember): Promise<void> {
   if (!member.former?.hasStoodDown || !parts.hosts.isReachable(member.hostId)) return;
   const outdated = { cluster, member, generation: generationOf(cluster) };
-  // The deletion reports a host that cannot be asked.
+  // Ignore a host that does not answer here. Deleting the node's files reports that later.
   if ((await fenceOutdatedNode(parts, outdated, { signal: run.signal }).catch(() => null)) !== 'rival') return;
   const change = `Another console has recovered ${cluster.name} on ${member.name}, which may have accepted writes since then.`;
   throw consentOutdatedError(parts.nodes.status(cluster.clusterId), [change], `${member.name} was not removed.`);

@@ -35,7 +35,7 @@ export interface MoveFolders {
 /** `isChosen`: the operator chose the folder that is being deleted, so its empty parents are deleted too. */
 export type MoveAction = { readonly kind: 'copy' } | { readonly kind: 'undo' | 'delete'; readonly isChosen: boolean };
 
-/** Syncing the whole copy uses no CPU and so looks like a hang, and a timeout would leave the node down. */
+/** A long timeout: syncing the copy uses no CPU and so looks like a hang, and a timeout would leave the node down. */
 export const COPY_LIMITS = { patienceMs: 6 * 3_600_000 };
 const lastLine = (stdout: string) => stdout.trim().split('\n').at(-1) ?? '';
 

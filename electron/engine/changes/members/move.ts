@@ -188,7 +188,10 @@ async function startOnCopy(
   });
 }
 
-/** Only a quorum can prove that the new folder works, but waiting for it would hold the lock and block a repair. */
+/**
+ * Only a quorum can prove that the new folder works. The move fails rather than waiting for a quorum, because waiting
+ * would hold the lock and block a repair.
+ */
 function withoutQuorum(status: ClusterStatus, { name }: StoredMember): FailureError {
   return new FailureError({
     kind: 'notLevel',

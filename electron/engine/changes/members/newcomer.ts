@@ -22,8 +22,8 @@ import { currentCluster } from './work.ts';
 export type NewMemberChange = Extract<MembersChange, { hostId: string }>;
 
 /**
- * The node of an interrupted change, the learner that an etcd client has registered at this address, or a new one.
- * Until a node has joined, it gets the folder and ports of the latest request.
+ * Returns the node to add: the node of an interrupted change, the learner that an etcd client has registered at this
+ * address, or else a new node. Until a node has joined, it gets the folder and ports of the latest request.
  */
 export async function newMemberOf(
   { parts, cluster, run }: ClusterStepContext,
@@ -71,7 +71,10 @@ export async function newMemberOf(
   };
 }
 
-/** A node's member slot is stored before the cluster assigns it. Throws FailureError `unfinishedChange`. */
+/**
+ * Throws FailureError `unfinishedChange` if a node that has not finished joining has this member slot. The console
+ * stores a member slot before the cluster assigns it.
+ */
 export function refuseTakenSlot({ name }: StoredCluster, stored: readonly StoredMember[], memberSlot: number): void {
   const node = stored.find((one) => one.memberSlot === memberSlot)?.name;
   if (node === undefined) return;
@@ -83,7 +86,7 @@ export async function desiredNewMemberHost(work: ClusterStepContext, member: Sto
   const { store } = work.parts;
   const cluster = currentCluster(work);
   const others = store.listMembers(cluster.clusterId).filter((one) => one.nodeId !== member.nodeId);
-  // Same as it will be stored: each node's configuration file contains the cluster's first members.
+  // Compute the founders as `putMember` will store them, because each node's configuration file lists them.
   const founders = cluster.founders.length > 0 ? cluster.founders : others.map(loggedAddressOf);
   const [desired] = await desiredHostsOf(work.parts, { ...cluster, founders }, [member]);
   if (desired === undefined) throw new Error('one member gives one desired host');

@@ -105,7 +105,7 @@ async function insist(
   });
 }
 
-/** Without an answer, the change may still have been made. The next attempt finds out. */
+/** Treats an agent error as a failed attempt. The change may still have been made, which the next attempt detects. */
 async function asking(ask: () => Promise<Heard>): Promise<Heard> {
   try {
     return await ask();

@@ -72,8 +72,8 @@ function freeName(store: FleetStore, { name, clusterId }: { name: string; cluste
 }
 
 /**
- * Also true after a reboot, which may change device numbers. The inode changes too on an overlay, or if the disk was
- * restored from a copy; then the path decides.
+ * Matches the home folder by machine id and inode, because a reboot may change device numbers. Falls back on the path,
+ * because the inode also changes on an overlay file system or on a disk restored from a copy.
  */
 function isSameHome(left: z.infer<typeof leftSchema>, { place, facts }: StoredHost): boolean {
   if (place === null || place.machineId === null || place.machineId !== left.place.machineId) return false;

@@ -15,8 +15,8 @@ export type NamedHost = Pick<StoredHost, 'hostId' | 'name'>;
 export type StepSequence = Pick<ChangePlan<ProvisioningParts>, 'steps' | 'outcome' | 'onFailure'>;
 
 /**
- * Stores the member. From now on, also stores the cluster's first members, because configuration files always name
- * those.
+ * Stores the member. Also stores the cluster's founders if they are not stored yet, because configuration files always
+ * list them.
  */
 export function putMember({ parts: { store }, cluster }: ClusterStepContext, member: StoredMember): void {
   const { clusterId } = cluster;
@@ -60,8 +60,8 @@ export function checkServing(including?: () => Pick<StoredMember, 'memberSlot'>)
 }
 
 /**
- * A node keeps its former address until an apply moves it to the new address of its host. That apply may be refused
- * until a lost member is replaced, so a change of members must not depend on it.
+ * Finds the address at which the node answers. A node keeps its old address until an apply moves it to its host's new
+ * address. That apply may be refused until a lost member is replaced, so a membership change must not depend on it.
  */
 async function atPresentAddress(work: ClusterStepContext, member: StoredMember): Promise<StoredMember> {
   const cluster = currentCluster(work);

@@ -8,8 +8,8 @@ import { checkLinks, type LinkHost } from './links.ts';
 const WITHIN_MS = 30_000;
 
 /**
- * One sentence for each path that is closed. Hosts that do not answer are left out. `gathered`: facts that were asked
- * for with the wanted addresses.
+ * Returns one sentence for each blocked network path. Skips hosts that do not answer. `gathered`: the host's facts,
+ * gathered for its new addresses.
  */
 export async function blockedPathsTo(
   { hosts, store }: HostContext,

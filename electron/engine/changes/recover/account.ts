@@ -30,7 +30,7 @@ export function dataLossReportOf(facts: Facts): DataLossReport {
     chosenUpTo,
     acceptedSlots: upTo - chosenUpTo - emptySlots,
     emptySlots,
-    // A loss that appears once the other disks are read must be accepted anew.
+    // Report no lost slots while disks are still unread, so that a loss found later needs new consent.
     lostSlots: waiting.length > 0 ? 0 : Math.max(0, chosenAnywhere(facts) - upTo),
     isComplete,
     knownUntilUnixMs: isComplete || plan.isOneSide ? null : knownUntil(facts),
@@ -65,7 +65,10 @@ export function summarizeDataLoss({
   return `chosen up to slot ${chosenUpTo}, ${acceptedSlots} more accepted${lost}; ${isComplete ? 'nothing is missing' : `unknown after ${since}`}`;
 }
 
-/** The last samples of lost nodes count too, and what the survivors have heard from them. */
+/**
+ * The highest slot known to be chosen, according to the disks, the lost nodes' last samples, and what the survivors
+ * heard from those nodes.
+ */
 function chosenAnywhere({ cluster, generation, status, plan }: Facts): number {
   // The slots of a divergent log say nothing about this log.
   if (generation !== generationOf(cluster) || plan.isOneSide) return plan.knownUpTo;
@@ -76,9 +79,10 @@ function chosenAnywhere({ cluster, generation, status, plan }: Facts): number {
 
 /** No write that was acknowledged before this time is missing. */
 function knownUntil({ cluster, nodes, generation, disks, plan, status }: Facts): number | null {
-  // A value that was only accepted may not be the one that the node executed.
+  // Count only chosen slots: a value that was merely accepted may differ from the value that the node executed.
   const kept = disks.flatMap(({ survey }) => survey.caughtUp).filter((one) => one.decidedUpTo <= plan.chosenUpTo);
-  // Former members may have served beside a later generation, whose writes are all lost.
+  // Former members may have kept serving after a later generation began. That generation's writes are all lost, so its
+  // start bounds the result.
   const next = cluster.beginnings?.find((one) => one.generation > generation);
   const latestUnixMs = generation === generationOf(cluster) ? status.nowUnixMs : next?.beganAtUnixMs;
   if (kept.length === 0 || latestUnixMs === undefined) return null;

@@ -28,7 +28,7 @@ export interface FoundNode {
   readonly unread?: { readonly generationId: string | null };
   /** The node's host has no data, no configuration, and no fence from the start of the current generation. */
   readonly isEmptied?: boolean;
-  /** The id of the generation for which its data was fenced. */
+  /** If the node's data is fenced, the id of the generation that supersedes it. */
   readonly supersededBy?: string | undefined;
   readonly disks: readonly SurveyedDisk[];
 }
@@ -119,8 +119,9 @@ export function unreadableNode(
 }
 
 /**
- * While data is set aside or put back, it is split between the data directory and a folder that ends with ".part".
- * After an interruption, the half with the log may lack the superblock. The other half then names its generation.
+ * Fills in a disk's missing generation. While data is set aside or put back, it is split between the data directory and
+ * a ".part" folder. After an interruption, the half with the log may lack the superblock, so the generation is taken
+ * from the other half.
  */
 function withGeneration(disk: FolderDisk, disks: readonly FolderDisk[]): SurveyedDisk {
   if (disk.survey.generationId !== null) return disk;

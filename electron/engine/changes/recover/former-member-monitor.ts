@@ -35,7 +35,10 @@ export class FormerMemberMonitor {
     ];
   }
 
-  /** Starts no new work. A command that has just seen a former member waits `patienceMs` for it to be fenced. */
+  /**
+   * Starts no new work, and waits up to `patienceMs` for fencing that is under way, because a command may exit right
+   * after it has seen a former member.
+   */
   async close(patienceMs: number): Promise<void> {
     for (const stop of this.#stops) stop();
     const late = setTimeout(() => this.#closed.abort(), patienceMs);
@@ -61,10 +64,11 @@ export class FormerMemberMonitor {
     }
   }
 
-  /** The console that began the generation may have been killed before it saw the generation serve. */
+  /** Records that the generation has served. The console that began it may have been killed before it could do so. */
   async #noteServed({ clusterId, generation }: StoredCluster): Promise<void> {
     const { store, operations, seeds } = this.#parts;
-    // Samples have only the number, which another console may have used again after abandoning this generation.
+    // Sync the record first. Samples carry only the generation's number, and another console may have abandoned this
+    // generation and reused the number.
     await this.#follower.follow(clusterId);
     const cluster = store.getCluster(clusterId);
     if (cluster === null || !isDeepStrictEqual(cluster.generation, generation)) return;

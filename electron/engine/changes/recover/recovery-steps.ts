@@ -194,13 +194,13 @@ async function readAgain(
   const scan = { signal: run.signal, log, isStopped: true, asks: ({ nodeId }: StoredMember) => read.has(nodeId) };
   const { remains } = await run.step(READ_AGAIN, async () => {
     const found = await findSurvivingData(parts, before.cluster, { ...scan, without });
-    // Stopping the nodes has overwritten the earlier fence files on their disks.
+    // Keep `supersededBy` from the first reading, because stopping the nodes has overwritten their earlier fence files.
     const now = {
       ...found,
       nodes: found.nodes.map((node, at) => ({ ...node, supersededBy: before.nodes[at]?.supersededBy })),
     };
     const [accepted, left] = [recoveryConsentOf(before, false), recoveryConsentOf(now, false)];
-    // Hosts that could not be read were not asked again.
+    // Keep the accepted list of unreachable hosts, because those hosts were not asked again.
     const change = dataChangedSince(accepted, { ...left, data: { ...left.data, away: accepted.data.away } });
     if (isAllSaved && change !== null) throw outdatedPreviewError('recovery', before.cluster.name, change);
     return { state: 'succeeded', detail: summarizeDataLoss(dataLossReportOf(now)), remains: now };
@@ -234,7 +234,10 @@ export function recoverySeedOf(
   );
 }
 
-/** Runs once the generation has served. If it fails, survivors reject the node and `FormerMemberMonitor` retries. */
+/**
+ * Stops the former members once the new generation has served. If a stop fails, the survivors reject that node and
+ * `FormerMemberMonitor` retries.
+ */
 async function stopFormer({ parts, run, log, cluster: { clusterId } }: ClusterStepContext): Promise<void> {
   const cluster = parts.store.cluster(clusterId);
   const reached = parts.store
@@ -282,8 +285,8 @@ interface Recovered {
 }
 
 /**
- * Says whether clients can go on with their files after a recovery. Pure.
- * Ends a sentence. If the authority's key is lost, a node on an emptied host gets certificates of the new authority.
+ * Returns the end of a sentence that says whether clients can keep their certificates after a recovery. If the CA key
+ * was lost, a node on a wiped host gets certificates from the new CA. Pure.
  */
 export function describeRemainingAccess(nodes: readonly Recovered[]): string {
   const names = nodes.filter(isUnderNewAuthority).map(({ member }) => member.name);

@@ -40,7 +40,7 @@ export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningParts> = {
   planLater: {
     outline: ({ store }, { clusterId, agreed }) => ({
       ...headOf(store.cluster(clusterId), agreed?.survivors ?? []),
-      // Reading the disks takes long.
+      // These steps precede the reading of the disks, which is slow.
       steps: [
         { title: 'Check that this console has the CA key', risk: 'none', run: refuseWithoutKey },
         installMissingRuntimes(agreed?.survivors ?? []),
@@ -61,7 +61,7 @@ export const recoveryChange: Change<Order, RecoveryFacts, ProvisioningParts> = {
     const scan = { signal: work?.run.signal ?? signal, log: work?.log, asks, without };
     const facts = await findRecoveryFacts(parts, parts.store.cluster(clusterId), scan);
     if (agreed !== undefined) return facts;
-    // Another console may have moved or replaced the data, and the disks would then seem to have lost it.
+    // Check for a newer record. If another console has moved or replaced the data, the disks would seem to have lost it.
     const nodeIds = recoveryVerdictOf(facts).nodes.flatMap(({ nodeId, survives }) => (survives ? nodeId : []));
     return { ...facts, behind: await staleRecordAdvice(parts, facts.cluster, { signal, nodeIds }) };
   },
@@ -128,7 +128,7 @@ function headOf(cluster: StoredCluster, survivors: readonly string[]) {
   } as const;
 }
 
-/** null: it is the recovery that the operator has accepted. */
+/** Returns a refusal unless this is the recovery that the operator has accepted. */
 function whatIsNotAgreed(
   facts: RecoveryFacts,
   { nodes, losesAll }: RecoveryVerdict,
@@ -160,7 +160,10 @@ function whatIsNotAgreed(
   return null;
 }
 
-/** If the majority returns, one write to the recovered nodes would supersede it. So they are not left running. */
+/**
+ * Abandons the recovery if the lost majority has returned, because a single write to the recovered nodes would
+ * supersede that majority.
+ */
 async function abandonIfReturned(work: ClusterStepContext, cause: unknown): Promise<unknown> {
   const cluster = work.parts.store.cluster(work.cluster.clusterId);
   const failure = failureOf(cause);

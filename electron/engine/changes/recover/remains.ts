@@ -29,9 +29,9 @@ export interface SurvivingData {
   readonly generation: number;
   readonly disks: readonly SurveyedDisk[];
   readonly plan: SalvagePlan<SurveyedDisk>;
-  /** A running node whose memory has more than the disks. The plan counts on a backup of it at `rescuePath`. */
+  /** A running node that has more data in memory than the disks have. The plan relies on saving it to `rescuePath`. */
   readonly toRescue: StoredMember | null;
-  /** An interrupted recovery has taken no write as far as known, so the data of its former members is used. */
+  /** An interrupted recovery's generation has no known writes, so the data of its former members is used instead. */
   readonly isOvertaken?: boolean;
   /** A disk is of a generation that this console does not know. */
   readonly isBehind: boolean;
@@ -108,7 +108,7 @@ export function unreadCurrentNodes({ cluster, nodes }: Pick<SurvivingData, 'clus
   return nodes.filter(({ unread }) => unread?.generationId === generationIdOf(cluster));
 }
 
-/** When another console began a generation for which it has fenced these disks. null: none is known to have. */
+/** The time at which another console began a later generation and fenced these disks. null: no such generation is known. */
 export function rivalGenerationSince({ cluster, nodes }: Pick<SurvivingData, 'cluster' | 'nodes'>): number | null {
   // This console's own restore or recovery also fences the disks.
   if (cluster.order !== undefined) return null;
@@ -151,7 +151,10 @@ function disksOf(nodes: readonly FoundNode[], generationId: string): SurveyedDis
   );
 }
 
-/** Until a node has started with it, the seed may be the only copy of what a lost disk gave to an interrupted recovery. */
+/**
+ * Treats the seed as a disk. Until a node has started from it, it may be the only copy of data that an interrupted
+ * recovery read from a disk that is now lost.
+ */
 async function seedOf({ seeds }: ClusterContext, cluster: StoredCluster): Promise<SurveyedDisk[]> {
   const seed = await seeds.here(cluster);
   return seed === null ? [] : [snapshotOnly({ seed: seed.path, revisionBump: seed.revisionBump }, seed.slot)];

@@ -23,7 +23,8 @@ export function unfinishedOrderRefusals(facts: Facts, continues: boolean): Advic
   const blocking = command ? unfinishedGeneration(cluster) : null;
   if (command && blocking !== null) {
     const isSame = isSameCommand(command, { kind: 'recover', without: [...without] }) && stage !== 'abandoning';
-    // Without one of its nodes, a begun generation cannot be abandoned, and perhaps not be finished either.
+    // Allow a different recovery if the begun generation has lost a node: it then cannot be abandoned, and may be
+    // impossible to finish.
     const hasLostNode = nodes.some((node) => !node.member.isLeaving && (isUnread(node) || !node.isWritable));
     if (!isSame && !(stage === 'begun' && hasLostNode)) return [blocking];
   }
@@ -39,7 +40,10 @@ export function unfinishedOrderRefusals(facts: Facts, continues: boolean): Advic
   return back.length > 0 && nodes.some(goesOn) ? [joinAdvice([describeBack(back), withoutMembers(facts)])] : [];
 }
 
-/** Finishing the recovery would discard writes that former members have made since, or could still contribute. */
+/**
+ * Refuses to finish the recovery if former members have returned. Finishing would discard writes that they have made
+ * since, or that could still be recovered from them.
+ */
 function returned(facts: Facts): Advice[] {
   const { cluster, nodes, serving } = facts;
   const { name, order, beginnings } = cluster;

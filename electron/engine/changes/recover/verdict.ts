@@ -64,7 +64,10 @@ export function recoveryVerdictOf(facts: RecoveryFacts): RecoveryVerdict {
   return { continues, nodes, refusals, warnings: refusals.length === 0 ? warnings : [], losesAll };
 }
 
-/** A recovery resumes without a minority that is wiped, or unreachable while the rest serve. Otherwise it restarts. */
+/**
+ * True if an interrupted recovery can resume rather than restart. It can resume without a minority of nodes that are
+ * wiped, or that are unreachable while the others serve.
+ */
 function isContinued({ isBegun, nodes, without, status }: RecoveryFacts): boolean {
   const members = nodes.filter(({ member }) => !member.isLeaving);
   const isSpared = ({ trouble }: FoundNode) => trouble?.kind === 'away' && isServing(status) === true;
@@ -189,7 +192,8 @@ function splitRefusals({ nodes, plan }: RecoveryFacts): Advice[] {
 
 function certificateRefusals(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): Advice[] {
   const { cluster, nodes, unasked } = facts;
-  // A renewal reaches only members that are still installed. Former members get theirs once they are members again.
+  // A certificate renewal reaches only members that are still installed. Former members get new certificates when they
+  // rejoin.
   const canRenew = nodes.some(({ member, disks }) => !member.isLeaving && disks.length > 0);
   const refusals = canRenew && hasExpired(facts, survivors) ? [renewal(facts, 'first')] : [];
   const running = nodes.filter(({ member, trouble }) => trouble?.kind === 'away' && unasked.includes(member.name));

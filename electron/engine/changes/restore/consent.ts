@@ -18,13 +18,16 @@ export function judgeRestoreCommand(cluster: StoredCluster, command: RestoreComm
   return { continues: !isAnother && (stage === 'begun' || stage === 'served'), isAnother };
 }
 
-/** An earlier release stored no request, only what its generation began with. */
+/** True if the current generation began with this command. Needed because earlier releases did not store the request. */
 function isAsBegun({ beginnings }: StoredCluster, command: RestoreCommand): boolean {
   const last = beginnings?.at(-1);
   return last?.kind === command.kind && (command.kind !== 'restore' || last.seed.sha256 === command.sha256);
 }
 
-/** The generation that an unfinished undo goes back to. Without a number, the command must not choose anew. null: none. */
+/**
+ * The generation that an unfinished undo returns to, or null. A repeated command that names no generation must use this
+ * one instead of choosing again.
+ */
 export function pendingUndoGeneration(cluster: StoredCluster): number | null {
   const { command, stage } = unfinishedReseed(cluster) ?? {};
   return command?.kind === 'undoRestore' && stage !== 'abandoned' ? command.generation : null;
@@ -39,7 +42,10 @@ interface AboutToStop {
   readonly quorumSize: number;
 }
 
-/** Nodes that are not stopped keep the old data. null: the operator accepted these nodes, and they are no quorum. */
+/**
+ * Nodes that cannot be stopped keep the old data. Returns why that blocks the restore, or null if the operator accepted
+ * those nodes and they are not a quorum.
+ */
 export function whoKeepsOldData(
   accepted: DataConsent,
   { away, stopped, voters, quorumSize }: AboutToStop,

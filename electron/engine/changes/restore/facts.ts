@@ -57,7 +57,10 @@ export interface RestoreFacts {
 
 const NOT_COMPARED = { keys: null, auth: { now: null, after: null } };
 
-/** Throws FailureError `notFound`, `badBackup`, `nothingSetAside`, and `unfinishedChange` if that hides the source. */
+/**
+ * Throws FailureError `notFound`, `badBackup`, `nothingSetAside`, or `unfinishedChange` if an unfinished change keeps
+ * the source from being found.
+ */
 export async function observeRestore(parts: ClusterContext, order: RestoreInput): Promise<RestoreFacts> {
   const before = parts.store.cluster(order.clusterId);
   const [source, found] = await Promise.all([sourceOf(parts, before, order), circumstancesOf(parts, before)]);
@@ -79,7 +82,10 @@ export async function observeRestore(parts: ClusterContext, order: RestoreInput)
   return { ...found, ...compared, cluster, generation: generationOf(before), source, behind, refusal, releaseVersion };
 }
 
-/** Hosts that do not answer are left out anyway. */
+/**
+ * Returns an error if an interrupted abandonment is still pending on a reachable host. Unreachable hosts do not count,
+ * because the restore skips them anyway.
+ */
 export function halfAbandoned({ store, hosts }: ClusterContext, cluster: StoredCluster, away: readonly string[]) {
   const waiting = store
     .listMembers(cluster.clusterId)
@@ -95,7 +101,7 @@ async function sourceOf(
   { source }: RestoreInPlace,
 ): Promise<ResolvedRestoreSource> {
   if (source.kind === 'backup') return sourceFromBackupOrOrder(parts, cluster, source);
-  // Otherwise folders that are not set aside yet would hide the cause.
+  // Report an unfinished change first. Otherwise the error would only say that no data is set aside, and hide the cause.
   if (unfinishedReseed(cluster)?.kind !== 'undoRestore') refuseIfUnfinished(await stillUnfinished(parts, cluster));
   return sourceFromSetAside(
     parts,

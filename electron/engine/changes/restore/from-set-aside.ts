@@ -108,7 +108,7 @@ function oneSideOf(
 
 type Generation = SetAsideData['generations'][number];
 
-/** An acknowledged write is on a majority of the disks, so any half of the disks includes it. */
+/** Warns if fewer than half of the disks can be read. Half is enough, because each acknowledged write is on a majority. */
 function doubtsAbout({ generation, copies }: Generation, { beginnings }: StoredCluster): string[] {
   const members = beginnings?.find((one) => one.generation === generation + 1)?.membersBefore ?? 0;
   if (!isMajority(members - copies.length, members)) return [];

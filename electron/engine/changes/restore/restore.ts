@@ -132,7 +132,7 @@ function beginning({ revisionBump }: RestoreInput, facts: RestoreFacts, accepted
   const stop: RolloutStep = {
     ...fence,
     says: `Stop ${nodes}. Clients get no responses until step 4.`,
-    // The stop settles which nodes keep the old data.
+    // Check the consent here, because this step determines which nodes keep the old data.
     checkConsent: (rollout) => refuseOthersLeft(rollout, accepted),
   };
   return onAllHosts([
@@ -213,9 +213,9 @@ interface Found {
 }
 
 /**
- * The highest revision that a cluster's clients can have seen, according to all evidence. The bump covers what is
- * missed here: the writes until the nodes stop, or those in a log since its last snapshot. Asks the running nodes, and
- * the disks of the others.
+ * The highest revision that clients can have seen, according to the running nodes and the other nodes' disks. The
+ * revision bump covers what this misses: writes made before the nodes stop, and writes in a log after its last
+ * snapshot.
  */
 async function highestRevision(rollout: Rollout): Promise<Found> {
   const { parts, cluster } = rollout;

@@ -27,8 +27,8 @@ const OWN = 'own-';
 const LISTED = new RegExp(`^(\\d+)\\t(${SET_ASIDE_PREFIX}|${OWN})([1-9]\\d{0,5})$`, 'gm');
 
 /**
- * A host that was empty has set only its fence aside, which is no copy. `config`: also lists the data folder itself, with
- * the generation of this configuration file.
+ * Lists the set-aside copies. Skips a folder that holds only the fence file, as on a host that was empty. `config`:
+ * also list the data folder itself, under the generation in this configuration file.
  */
 export const listSetAside: ReadingScript<{ dataDir: string; config: string | null }, SetAsideCopy[]> = {
   name: 'listSetAside',

@@ -69,7 +69,7 @@ export function withConflicts(
 ): AnyPlanOutline {
   const { cluster, refusals = [] } = plan;
   const behind = behindFor(parts, plan);
-  // The other refusals may be about members that the cluster no longer has.
+  // Report only the outdated record, because other refusals may concern members that the cluster no longer has.
   if (behind !== null) return { ...plan, refusals: [behind] };
   const running = conflictOf(parts.operations, { ...plan, askedBy: request.askedBy });
   // A running change is stored in the same way as an unfinished change.
@@ -81,7 +81,10 @@ export function withConflicts(
   return { ...plan, refusals: [...new Set([...conflicts.filter((one) => one !== null), ...refusals])] };
 }
 
-/** Emergency commands take no lock, and a recovery judges only the hosts that it keeps. */
+/**
+ * The refusal for an outdated record, if any. Exempts emergency commands, which take no lock, and recoveries, which
+ * check only the hosts that they keep.
+ */
 function behindFor(
   { store, nodes }: ReadOnlyContext<RunnerContext>,
   { cluster, lock }: AnyPlanOutline,
@@ -124,7 +127,7 @@ export function admitChange(parts: RunnerContext, plan: AnyPlanOutline, accepted
   const { refusals: [refusal] = [], warnings = [], consent, confirms, cluster } = plan;
   const { consent: given, acceptOutage, confirmName } = accepted;
   const status = () => parts.nodes.status(cluster?.clusterId ?? '');
-  // Nobody should be asked to accept the loss of a plan that they have not seen.
+  // Report an outdated consent first, so that nobody is asked to accept data loss for a plan that they have not seen.
   const isLossRefusal = refusal instanceof FailureError && refusal.failure.kind === 'lossNotAccepted';
   if (consent && (refusal === undefined || isLossRefusal)) refuseOutdatedConsent(given, status(), consent);
   if (refusal !== undefined) throw refusal instanceof FailureError ? refusal : refusalError(previewOfPlan(plan));
@@ -142,7 +145,8 @@ export function admitChange(parts: RunnerContext, plan: AnyPlanOutline, accepted
       nextStep: `Type ${confirms.name} to confirm.`,
     });
   plan.admit?.(parts);
-  // Consent to data loss does not cover which nodes serve. A restore's or recovery's steps check it themselves.
+  // A consent to data loss does not say which nodes serve, so it is not returned. The steps of a restore or recovery check
+  // that consent themselves.
   if (given !== undefined || acceptOutage === undefined) return given?.data ? undefined : given;
   return { ...consentOf(status(), { outage: acceptOutage }), serving: consent?.serving ?? [] };
 }

@@ -10,7 +10,10 @@ import type { StepReport } from '../../state/operations/operations.ts';
 import { catchUpTargetSlot, isInSync, memberOf } from './follow.ts';
 import { waitWhileProgressing, describeNodeWork } from './progress-monitor.ts';
 
-/** Peers keep deciding slots meanwhile. If a round takes longer than this, the node must reach their new slot too. */
+/**
+ * Peers keep deciding slots while a node catches up. If a round takes longer than this, another round follows, up to
+ * the peers' new slot.
+ */
 const SHORT_ROUND_MS = 15_000;
 /** Give up on a node that has come no closer after this many rounds. */
 const ROUNDS_IN_VAIN = 3;
@@ -54,7 +57,10 @@ export async function awaitCatchUp(port: NodePort, wanted: CatchUpTarget): Promi
   }
 }
 
-/** After `endAtUnixMs`, any further slot ends the round. Otherwise each round of a node that falls behind would be longer. */
+/**
+ * Runs one round. After `endAtUnixMs`, the round ends as soon as the node applies another slot. Otherwise the rounds of
+ * a node that is falling behind would grow longer and longer.
+ */
 async function reach(port: NodePort, wanted: CatchUpTarget, endAtUnixMs: number): Promise<CatchUpResult> {
   const { clusterId, nodeId, head, exceptPid = null, signal, report, isPointless } = wanted;
   let before = Infinity;

@@ -44,7 +44,7 @@ export interface Change<Order, Facts, Context extends RunnerContext, Cluster = S
     /** The operation's row for reading the facts. */
     readonly row?: { readonly step: string; detail(facts: Facts): string };
   };
-  /** Scripts expect its conflicts to have the kind `refused`, not `busy` or `unfinishedChange`. */
+  /** Reports this change's conflicts as `refused` instead of `busy` or `unfinishedChange`, because scripts expect that. */
   readonly conflictsAsRefused?: true;
 }
 
@@ -128,7 +128,7 @@ export interface ChangeStep<Given> {
   readonly rows?: readonly StepName[];
   /** The step stops this node first. The runner checks the consent and takes the maintenance lock (`stop-voter.ts`). */
   readonly stops?: Pick<PlannedStop, 'nodeId' | 'verb'>;
-  /** The state after this step, as a sentence. Later failures report the last of these. */
+  /** A sentence that describes the state after this step. A failure includes the sentence of the last completed step. */
   readonly done?: string | (() => string);
   /** Evaluated right before the step. Default: the step always applies. */
   readonly applies?: (work: Given) => boolean;
@@ -178,7 +178,7 @@ export interface StepContext<Context extends RunnerContext, Cluster = StoredClus
   /** The run's signal also aborts when the lock is lost. */
   readonly run: OperationRun;
   readonly log: CommandLog;
-  /** Adds to the stored `done`, for a part of a step. */
+  /** Records in the stored progress that a part of a step is done. */
   readonly noteDone?: (key: string) => void;
   /** Omitted if the call included no consent and said nothing about outages. */
   readonly consent?: Consent | undefined;

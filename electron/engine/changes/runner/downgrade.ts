@@ -18,7 +18,10 @@ export function refuseDowngrade(cluster: string | undefined, planned?: Downgrade
   });
 }
 
-/** For a change that keeps the cluster's release, and so cannot downgrade it. null: `release` is no earlier. */
+/**
+ * Refuses a console that is older than the cluster, for changes that keep the cluster's release and so cannot downgrade
+ * it. null: `release` is the same or later.
+ */
 export function consoleTooOld({ name, releaseVersion }: Released, release: string): FailureFacts | null {
   const downgrade = downgradeTo(release, [releaseVersion]);
   if (downgrade === undefined) return null;

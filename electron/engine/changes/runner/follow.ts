@@ -66,9 +66,9 @@ export function isInSync(member: MemberStatus, at: { head: number; exceptPid: nu
 }
 
 /**
- * True if the status is recent enough to say that a node does not work. A cluster that has just started may serve with
- * all its nodes before the samples show it. Whether a node works also depends on the leader's sample, so all nodes that
- * report must have done so after `sinceUnixMs`, unless all of them work.
+ * True if the status is recent enough to conclude that a node does not work. A cluster that has just started may serve
+ * before the samples show it, and a node's state also depends on the leader's sample. So all reporting nodes must
+ * either work or have reported after `sinceUnixMs`.
  */
 export function hasReportsSince({ members, working }: ClusterStatus, sinceUnixMs: number): boolean {
   if (members.some(({ observation }) => observation === null)) return false;

@@ -16,13 +16,16 @@ import { clusterIdentityChanges } from './consent.ts';
 type AnyStep = ChangeStep<AnyStepContext>;
 
 /**
- * Stored, and read back by later releases. Do not reword the steps of a `skipsDone` change, an `ifStored` step, or the
- * title of a change that has either: an interrupted run would no longer be recognised.
+ * A step's key in the stored progress, which later releases read too. Do not reword the steps of a `skipsDone` change,
+ * an `ifStored` step, or the title of a change that has either: an interrupted run would no longer be recognised.
  */
 const keyOf = ({ title, says, saysOnHosts = says }: { title: string; says?: unknown; saysOnHosts?: unknown }) =>
   JSON.stringify([title, saysOnHosts]);
 
-/** Marks the steps that an interrupted run has done, or leaves them out. Equal steps count one by one. */
+/**
+ * Marks or removes the steps that an interrupted run has completed. Each stored entry matches only one of several
+ * identical steps.
+ */
 export function withoutDoneSteps({ store, nodes }: ReadOnlyContext<RunnerContext>, plan: AnyPlan): AnyPlan {
   const { cluster, resume, title, steps, warnings = [] } = plan;
   if (!cluster || !resume || !(resume.skipsDone || steps.some(({ isDone }) => isDone === 'ifStored'))) return plan;
@@ -69,7 +72,7 @@ export function trackProgress({ parts: { store, clock }, consent: given }: AnySt
     put();
   };
   const fail = (error: unknown) => {
-    // With nothing done there is nothing to skip. A node that the failed step has left down shows in the status.
+    // If no step completed, a rerun has nothing to skip, so forget the change. The status shows any node left down.
     if (skipsDone && isStored && done.length === 0 && !isAbort(error)) putChange(store, plan, null);
     throw error;
   };
@@ -104,7 +107,7 @@ export function markChangeFinished(store: FleetStore, plan: AnyPlanOutline): voi
   store.putCluster({ ...store.cluster(cluster.clusterId), order: undefined });
 }
 
-/** Forgets these changes. If hosts are left for an apply, the abandonment takes the place of the unfinished apply. */
+/** Forgets these changes. If some hosts still need an apply, stores the abandonment in place of the unfinished apply. */
 export function markAbandoned(
   { store, clock }: RunnerContext,
   cluster: StoredCluster,
@@ -118,7 +121,7 @@ export function markAbandoned(
   if (lifecycle === 'incomplete') putChange(store, { kind: 'clusterCreate', cluster, resume: {} }, change);
 }
 
-/** After a failure, and at the start of an engine whose predecessor may have been killed. */
+/** Called after a failure, and when the engine starts, because the previous engine may have been killed. */
 export function markInterrupted(store: FleetStore, clusterId: string): void {
   const cluster = store.getCluster(clusterId);
   if (cluster?.lifecycle === 'provisioning') store.putCluster({ ...cluster, lifecycle: 'incomplete' });

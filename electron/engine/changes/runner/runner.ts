@@ -160,8 +160,9 @@ const isFull = ({ observation }: MemberStatus) =>
   observation?.sample?.activeAlarms.some(({ kind }) => kind === 'memoryShort');
 
 /**
- * Fails a change after which the quota refuses puts. A change's test write accepts that, since it may be a repair.
- * Call it before the change, and the returned function after it. null: the change has not stopped puts.
+ * Detects a change that pushes the cluster over its quota. The test write does not, because it tolerates a full quota
+ * so that repairs can run. Call this before the change and the returned function after it. That function returns null
+ * unless the change has stopped puts.
  */
 function checkPutsAfterChange({ store, nodes }: RunnerContext, { kind, cluster, touches }: AnyPlanOutline) {
   const stored = cluster && store.getCluster(cluster.clusterId);
@@ -170,7 +171,7 @@ function checkPutsAfterChange({ store, nodes }: RunnerContext, { kind, cluster, 
   const before = new Set(nodes.status(clusterId).members.map(isFull));
   // Nodes without samples are assumed to have had room only if the change gives them different data or settings.
   const mayFill = touches?.changes?.includes('data') || stored.lifecycle !== 'provisioned' || stored.lastApplied;
-  // A restore brings its own data, so an earlier alarm does not excuse it.
+  // A restore replaces the data, so it fails on a full quota even if the quota was full before.
   const hadRoom = kind === 'clusterRestore' || (!before.has(true) && (before.has(false) || mayFill));
   return (done: string): FailureError | null => {
     const full = hadRoom && store.getCluster(clusterId) ? nodes.status(clusterId).members.filter(isFull) : [];

@@ -64,7 +64,7 @@ export function staysWithoutQuorum(
   { members, voters, quorumSize }: ClusterStatus,
   { away = [], without }: Pick<PlannedStop, 'away'> & { without?: number } = {},
 ): boolean {
-  // The failure that follows says why each node is missing, so all hosts that answer must have reported.
+  // Wait until all reachable hosts have reported, because the caller's error explains why each node is missing.
   if (members.some(({ fresh, memberSlot }) => !fresh && !away.includes(memberSlot))) return false;
   const out = new Set([without, ...members.filter(staysOut).map(({ memberSlot }) => memberSlot)]);
   return voters.filter((slot) => !out.has(slot)).length < quorumSize;

@@ -95,7 +95,7 @@ async function admit(port: NodePort, stop: StopRequest): Promise<string | undefi
       if (obstacle !== null) throw obstacle;
       return undefined;
     }
-    // Nodes and engine agree that the stop takes nothing from the cluster.
+    // The stop is harmless if both the nodes and the engine see that this node does not serve.
     if (result.isIdle && (status.leader === null || !status.working.includes(memberSlot))) return undefined;
     if (watch.hasProgressed(status)) sinceUnixMs = port.clock();
     const patienceMs = result.kind === 'held' ? FREE_WITHIN_MS : timeoutsMs.election;
@@ -126,7 +126,7 @@ async function release(port: NodePort, { nodeId, consent }: StopRequest, turnId:
   );
 }
 
-/** A node that does not answer would only let the call time out. */
+/** Asks only live nodes, because a call to any other node would just time out. */
 function ask(status: ClusterStatus, nodeId: string, call: Parameters<typeof requestMaintenanceLock>[1]) {
   const members = status.members.filter(({ alive }) => alive);
   return requestMaintenanceLock({ ...status, members }, call, (one) => one.nodeId !== nodeId);

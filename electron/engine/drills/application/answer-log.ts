@@ -28,7 +28,7 @@ export function longestOutages(outages: readonly Outage[], count: number): Outag
 
 export class AppProbeAnswerLog {
   last: TimedAnswer | null = null;
-  /** Attempts that were not good before `begin`. */
+  /** The number of unsuccessful attempts before `begin`. */
   falseStarts = 0;
   longestNotGoodMs = 0;
   readonly #outages: Outage[] = [];
@@ -68,13 +68,13 @@ export class AppProbeAnswerLog {
     this.#count(this.last);
   }
 
-  /** Counts the time that an attempt has waited for its answer, if that is late. */
+  /** Counts an unanswered attempt's waiting time as an outage, if the attempt is already late. */
   addWait(wait: Period): void {
     const detail = `no response for ${formatDuration(lengthOf(wait))}`;
     if (this.#isLate(wait)) this.#count({ ...wait, state: this.#lateState, detail });
   }
 
-  /** `longestNotGoodMs`, with an attempt that has no answer yet. */
+  /** Like `longestNotGoodMs`, but includes an attempt that is still waiting for its answer. */
   notGoodMsDuring(wait: Period | null): number {
     if (wait === null || !this.#isLate(wait)) return this.longestNotGoodMs;
     return Math.max(this.longestNotGoodMs, lengthOf({ ...wait, fromMs: this.#notGoodSinceMs ?? wait.fromMs }));

@@ -104,7 +104,7 @@ export class ApplicationProber {
 
   async #keepAsking(asked: Asked, { ask, nowMs }: ApplicationProberParts): Promise<void> {
     const { probe, log } = asked;
-    // A signal of its own, because Node warns of more than ten listeners.
+    // Each probe gets its own signal, because Node warns if one signal has more than ten listeners.
     const signal = AbortSignal.any([this.#stopped.signal]);
     while (!signal.aborted) {
       const fromMs = nowMs();

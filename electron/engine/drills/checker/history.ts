@@ -14,7 +14,7 @@ export interface ConsistencyModel<State extends object, Input, Output> {
   overwrites(input: Input): boolean;
   /** The part of the state that reads can see. */
   labelOf(state: State): string;
-  /** The only label in which the operation can have this result. null: there are several. */
+  /** The label that the state must have for the operation to give this result. null: several labels allow it. */
   needs(input: Input, output: Output | undefined): string | null;
   /** Only equal states have equal keys. */
   keyOf(state: State): string | number;

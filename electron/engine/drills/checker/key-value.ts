@@ -63,14 +63,14 @@ function answer(cell: Cell, input: KeyValueInput, output: KeyValueOutput): Cell 
   if (output.kind === 'delete' && !output.deleted) return cell.value === null ? cell : null;
   if (output.kind === 'delete' && cell.value === null) return null;
   if (output.kind === 'swapped' && !(input.kind === 'cas' && mayMatch(cell, input.expected))) return null;
-  // The matched revision was written earlier as well.
+  // The new revision must also exceed the revision that a compare-and-swap matched.
   const matched = (input.kind === 'cas' && input.expected?.modRevision) || 0;
   if (output.revision <= Math.max(cell.revision, matched)) return null;
   const value = input.kind === 'put' || input.kind === 'cas' ? input.value : null;
   return { value, revision: output.revision, exact: true };
 }
 
-/** The cell with its exact revision, if it can be what was found. Otherwise null. */
+/** Returns the cell with its exact revision if a read could have returned `found`, and otherwise null. */
 function see(cell: Cell, found: KeyState | null): Cell | null {
   if (found === null) return cell.value === null ? cell : null;
   if (found.value !== cell.value || !mayHaveRevision(cell, found.modRevision)) return null;

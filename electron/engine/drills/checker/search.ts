@@ -23,7 +23,7 @@ interface Choice<State> {
 
 interface Frame<State> {
   readonly state: State;
-  /** The states before each open operation since the last completed one. */
+  /** The state before each open operation (one with an unknown result) placed since the last completed operation. */
   readonly chain: readonly State[];
   /** The operation that led here. null: at the root. */
   readonly placed: OperationIndex | null;

@@ -38,7 +38,7 @@ export const abortKinds = {
   errors: (given, key) =>
     above(
       'recentErrors',
-      // 0.29 * 100 is a little less than 29.
+      // Round away floating-point error: 0.29 * 100 is slightly less than 29.
       Number((given.share(key) * ERROR_RATE_WINDOW_CALLS).toFixed(6)),
       `more than ${given.text(key)} of the last ${ERROR_RATE_WINDOW_CALLS} requests failed`,
     ),

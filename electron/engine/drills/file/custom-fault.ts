@@ -35,7 +35,8 @@ export function readCustomFault(given: DrillEntries): StepPlanner {
     if (typeof stops === 'string') return stops;
     const named = hosts?.find(({ name, hostId }) => command.on === name || command.on === hostId);
     const found = named ? [named] : find(command.on);
-    // "same" must refer to the stopped nodes, not the node whose host holds the undo, even if this step is retried.
+    // Look up the stopped nodes last, so that "same" refers to them and not to the node whose host holds the undo, even if
+    // this step is retried.
     if (stops.length > 0) find(stops.map(({ name }) => name).join(','));
     const hostId = typeof found === 'string' || found.length > 1 ? undefined : found[0]?.hostId;
     if (hosts && hostId === undefined) return `"${command.on}" is neither a host in the fleet nor a single node`;

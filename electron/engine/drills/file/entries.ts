@@ -97,7 +97,7 @@ export class DrillEntries {
     return (value.value !== null && this.text(key)) || this.#wrong(key, 'a non-empty string');
   }
 
-  /** Like `literal`, but keeps the spaces inside quotes: " 1 " is not in "10". */
+  /** Like `literal`, but keeps spaces inside quotes, so that " 1 " does not match "10". */
   exact(key: string): string {
     const [text, value] = [this.literal(key), this.#value(key)];
     return isScalar(value) && value.type?.startsWith('QUOTE') ? (value.source ?? text) : text;

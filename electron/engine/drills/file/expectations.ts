@@ -5,9 +5,9 @@ import type { GuaranteeResult, DrillMetrics, DrillExpectation } from '../../../c
 import type { DrillEntries } from './entries.ts';
 import { allowedGapMs, type ClusterTiming } from './pace.ts';
 
-/** The engine remembers 200 changes of leader, so it could not see a higher limit exceeded. */
+/** The engine remembers only 200 leader changes, so it could not detect that a higher limit was exceeded. */
 export const MAX_LEADER_CHANGES = 199;
-/** The writers give up after 1.5 s, so they could not see a higher limit exceeded. */
+/** The writers time out after 1.5 s, so they could not detect that a higher limit was exceeded. */
 const MAX_LATENCY_MS = 1400;
 const MAX_FAILOVERS = 100;
 
@@ -81,7 +81,7 @@ interface Setting {
   readonly budgetMs: number;
 }
 
-/** null: the limit is not a write gap in failovers. */
+/** Parses a limit such as `write gap: 2 failovers`. null: the entry has another form. */
 function gapInFailovers(given: DrillEntries, key: string, { pace, budgetMs }: Setting) {
   const number = /^(.*)failovers?$/i.exec(given.text(key))?.[1];
   if (key !== 'write gap' || number === undefined) return null;

@@ -6,7 +6,7 @@ import { RECOVERY_TIMEOUT_MS } from './actions.ts';
 
 export const MAX_LOAD_RATE = 5000;
 const MAX_VALUE_BYTES = 1 << 20;
-/** During a stall, the console holds the values of all calls that wait. */
+/** Bounds memory use: during a stall, the console holds the values of all waiting calls. */
 const MAX_BYTES_A_SECOND = 32 << 20;
 /** A generous estimate of a version's size, excluding its value. */
 const VERSION_BYTES = 256;
@@ -35,7 +35,10 @@ export function readLoad(file: DrillEntries, budgetMs: number): DrillLoad | null
   return { rate, valueBytes, lastsMs: budgetMs + RECOVERY_TIMEOUT_MS };
 }
 
-/** The history keeps each write, and a full quota would stop the operator's clients too. null: there is room. */
+/**
+ * Refuses a load that could use too much of the quota. The history keeps every write, and a full quota would also stop
+ * the operator's clients. null: there is room.
+ */
 export function quotaShortfall(
   { rate, valueBytes, lastsMs }: DrillLoad,
   stores: readonly { bytes: number; quotaBytes: number | null }[],

@@ -33,9 +33,11 @@ export function allowedGapMs(failovers: number, pace: ClusterTiming, budgetMs: n
   const { electionTimeoutMs, heartbeatMs, roundTripMs, syncMs, clientRoundTripMs = 0 } = pace;
   // The followers detect the leader's absence, inform each other, and wait for a random delay.
   const noticingMs = electionTimeoutMs + 2 * heartbeatMs;
-  // Promises, the old leader's open slots and the new write each need a quorum's disks. The write is forwarded first.
+  // The promises, the old leader's open slots and the new write each cost a round trip and a sync on a quorum. Forwarding
+  // the write costs one more round trip.
   const electingMs = 4 * roundTripMs + 3 * syncMs;
-  // Between two writes, a writer pauses up to twice for 1.5 times the mean, and may have to connect to the next node.
+  // Between two writes, a writer pauses up to twice, each time for up to 1.5 times the mean. It may also have to connect to
+  // the next node.
   const writerMs = 3 * meanThinkMs(budgetMs) + 6 * clientRoundTripMs;
   return Math.round(failovers * (noticingMs + electingMs) + writerMs);
 }

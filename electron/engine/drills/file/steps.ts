@@ -185,7 +185,7 @@ function plain<T extends object>(about: string, aim: Aim<T>, moveOf: (found: T) 
   return { about, settings: [], ...refined(aim, moveOf) };
 }
 
-/** Faults of packets also take the shapes of a partition. */
+/** Packet-level faults can target a partition shape as well as nodes. */
 function aimOf(kind: FaultKindName): Aim<object> {
   const { on } = describeFault(kind);
   return on === 'links' && faultLayersOf(kind).includes('kernel') ? shapeOrNodes : faultAims[on];

@@ -42,9 +42,9 @@ import { possibleCommands, drillPreviewOf } from './preview.ts';
 import { defaultModel, clusterModelOf, predictDrills, type SimulatorRequest } from './simulator.ts';
 import { DRILL_PREFIX } from '../../../../cluster-node/shared/contract/clients/key-selection.ts';
 
-/** A closing engine keeps its connections a little longer than this. */
+/** How long drills may continue after healing when the engine closes. Its connections stay open slightly longer. */
 const PARTING_MS = 1500;
-/** A host that does not answer holds up a closing engine for this long. */
+/** How long a closing engine waits for healing if a host does not answer. */
 const HEALING_MS = 10_000;
 const FAILURE_KINDS = { fail: 'drillFailed', aborted: 'drillAborted', notInjected: 'drillNotInjected' } as const;
 

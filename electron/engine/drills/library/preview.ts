@@ -76,7 +76,10 @@ export function drillPreviewOf(drill: Drill, setting: Setting): DrillPreview {
   };
 }
 
-/** Any node may have a role by the time a step runs, so this tries each leader and many seeds. */
+/**
+ * Lists the commands that the drill may run. Any node may hold a role by the time a step runs, so this tries every
+ * leader and many seeds.
+ */
 export function possibleCommands({ steps }: Drill, { status, hosts }: Pick<Setting, 'status' | 'hosts'>) {
   if (!steps.some(({ command }) => command)) return [];
   const drilled = drilledClusterOf(status);
@@ -161,8 +164,9 @@ function checkSteps({ steps, probes, load, budgetMs }: Drill, { status, seed, ho
 }
 
 /**
- * Says what each fault leaves of the quorum, together with the outages that exist and the faults of earlier steps. Only `wait`
- * counts as time, so faults overlap here at least as much as they will. The forecast ends where the number of voters changes.
+ * Predicts each fault's effect on the quorum, given the existing outages and the faults of earlier steps. Only `wait`
+ * steps advance time, so faults overlap at least as much as in a real run. The forecast ends at the first step that
+ * changes the number of voters.
  */
 function forecast({ steps }: Drill, { status, seed, hosts }: Setting): Pick<DrillPreview, 'effects' | 'stopsWrites'> {
   const effects: DrillPreview['effects'] = [];

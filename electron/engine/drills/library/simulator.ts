@@ -33,7 +33,7 @@ const modelSchema = z.object({
   electionTimeoutMs: z.number().positive(),
   syncMs: z.number().positive(),
   roundTripMs: z.number().positive(),
-  /** The voter that `leads` was chosen, so a drill's opening failover is left out. */
+  /** The leader (the voter with `leads`) was chosen explicitly, so the simulator skips a drill's opening failover. */
   isLeaderChosen: z.boolean().optional(),
   /** Properties of the real cluster that the model leaves out. */
   leftOut: z.array(z.string()),
@@ -100,7 +100,7 @@ export async function predictDrills(
     windowsHide: true,
     maxBuffer: MAX_OUTPUT_BYTES,
   });
-  // If the program ends before it reads, its exit says why.
+  // Ignore write errors: if the program exits before reading its input, its exit reports the cause.
   ran.child.stdin?.on('error', () => undefined).end(JSON.stringify(requests));
   try {
     return z

@@ -13,7 +13,10 @@ import type { ProbeLog } from './probe-log.ts';
 const KEYS = 100;
 /** Each caller keeps its node until a call fails. */
 const CALLERS = 15;
-/** A console that is behind must still read answers, check the abort conditions and heal. */
+/**
+ * The most calls to send in one burst. A console that falls behind must still read answers, check the abort conditions
+ * and heal faults.
+ */
 const CALLS_AT_ONCE = 100;
 /** A call that the console could not send within this time is left out. */
 const MAX_LATE_MS = 500;
@@ -42,7 +45,7 @@ export async function makeLoad(
     const key = `${prefix}${Math.floor(number / 2) % KEYS}`;
     try {
       await (number % 2 === 0 ? clientAt(attempt).put(key, value) : clientAt(attempt).get(key));
-      // Only writes that are checked for loss count as writes.
+      // The load's puts do not count as writes, because they are not checked for loss.
       log.answered({ calledAt: dueMs, returnedAt: nowMs(), isWrite: false });
     } catch (error) {
       log.failed(callErrorOf(error), dueMs);

@@ -9,7 +9,7 @@ import type { EtcdClient } from '../../hosts/etcd/client.ts';
 
 const LEASE_MS = 2000;
 const RENEW_AFTER_MS = 1500;
-/** The clocks of two computers do not run at the same speed. */
+/** A margin for clock drift between two computers. */
 const CLOCK_DOUBT_MS = 100;
 const POLL_INTERVAL_MS = 100;
 /** While one holder waits for a partitioned node, the other holder keeps its lease alive through the election. */
@@ -20,7 +20,10 @@ interface LeaseParts {
   readonly pause?: (ms: number) => Promise<unknown>;
 }
 
-/** The monotonic clock stands still while a laptop sleeps, and the wall clock may be set back. */
+/**
+ * Uses whichever clock has advanced more: the monotonic clock stops while a laptop sleeps, and the wall clock may be
+ * set back.
+ */
 function stopwatch(): () => number {
   const [monotonicMs, unixMs] = [performance.now(), Date.now()];
   return () => Math.max(performance.now() - monotonicMs, Date.now() - unixMs);

@@ -5,7 +5,7 @@ import { meanThinkMs } from '../file/pace.ts';
 export const WRITER_COUNT = 4;
 export const PROBE_KEY_COUNT = 4;
 export const CALL_TIMEOUT_MS = 1500;
-/** A swap is two calls: it reads first, and writes nothing if it loses. So every second round is a put. */
+/** Every second round is a put, because a compare-and-swap (a read, then a write) writes nothing if it loses the race. */
 const ROUNDS = ['get', 'put', 'cas', 'put'] as const;
 const CALLS_PER_ROUND = 1.25;
 

@@ -38,8 +38,9 @@ export class ProbeLog {
   #gaps: readonly Gap[] = [];
 
   /**
-   * `clock`: monotonic milliseconds. `dueEveryMs`: the pace of each client, if clients wait for their answers. They make hardly
-   * any calls during a stall, so the calls that fell due meanwhile are counted with the outcome of the one that held them up.
+   * `clock`: monotonic milliseconds. `dueEveryMs`: the interval between a client's calls, if clients wait for their
+   * answers. Such clients make few calls during a stall, so each call that they missed is counted with the outcome of
+   * the call that blocked them.
    */
   constructor(clock = () => performance.now(), dueEveryMs = Number.POSITIVE_INFINITY) {
     this.#dueEveryMs = dueEveryMs;
@@ -76,7 +77,8 @@ export class ProbeLog {
     const latencyMs = returnedAt - calledAt;
     this.#quickestMs = Math.min(this.#quickestMs, latencyMs);
     for (const waitedMs of this.#waitsWithin(latencyMs)) {
-      // Otherwise a cluster that is always slow would seem to give some quick answers.
+      // Count no missed call as faster than the fastest real call, or a cluster that is always slow would seem to give some
+      // quick answers.
       this.#took(Math.max(waitedMs, this.#quickestMs));
       this.#answers += 1;
       this.#remember(false);

@@ -1,6 +1,6 @@
 /**
- * Watches the writers' receipts, and keeps resuming on the next node. Each receipt is written once, in a revision of its own,
- * so the final read says exactly which events there were.
+ * Watches the writers' receipts, and repeatedly resumes the watch on the next node. Each receipt is written once, in
+ * its own revision, so the final read shows exactly which events the watch should have delivered.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { GuaranteeResult } from '../../../contract/drills.ts';
@@ -100,7 +100,7 @@ export class WatchClient {
   }
 }
 
-/** `written`: the key of each revision. A watch that is only late is unknown. */
+/** `written`: the key written in each revision. If events are merely late, the result is unknown. */
 export function judgeWatch({ events, excused }: WatchedEvents, written: ReadonlyMap<number, string>): GuaranteeResult {
   const lastWritten = Math.max(0, ...written.keys());
   const wrong: string[] = [];

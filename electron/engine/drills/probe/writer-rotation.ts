@@ -1,6 +1,7 @@
 /**
- * Which node each writer uses: it keeps one until a call fails, and then takes the next. A series of faults would herd all
- * writers onto one node, and the write gap at that node's fault would be their timeout. So the last writer stays apart.
+ * Assigns writers to nodes. A writer keeps its node until a call fails, and then takes the next. A series of faults
+ * could drive all writers onto one node, and a fault there would then show a write gap as long as their timeout. So a
+ * writer skips the node that all other writers use.
  */
 import { WRITER_COUNT } from './load.ts';
 

@@ -13,7 +13,10 @@ const MAX_LANES = 12;
 const MAX_TITLE = 80;
 const TICK_SECONDS = [1, 2, 5, 10, 30, 60, 120, 300];
 const MAX_TICKS = 12;
-/** A gap is marked if it is this many times the mean time between writes in the busiest second, and not far shorter than the longest gap. */
+/**
+ * A gap is marked if it lasts at least `ms`, `paces` times the mean time between writes in the busiest second, and
+ * `shareOfLongest` of the longest gap.
+ */
 const MARKED_GAP = { paces: 5, shareOfLongest: 0.2, ms: 50 };
 
 type Charted = Pick<DrillOutcome, 'figures' | 'faults'>;

@@ -3,7 +3,7 @@ import type { DrillReport } from '../../../contract/drills.ts';
 import { escapeXml } from './markup.ts';
 
 export const JUNIT_HEAD = '<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="Synod drills"';
-/** The case for a run that neither passed nor failed, so that no such run looks green. */
+/** The name of an extra test case for a run that neither passed nor failed, so that the run does not appear to pass. */
 const WHOLE = 'the drill is carried out';
 
 /** A drill that was requested and has no report. */
@@ -20,7 +20,7 @@ interface Case {
 
 export function toJunitXml(runs: readonly (DrillReport | SkippedDrill)[]): string {
   const suites = runs.flatMap((run, at) => {
-    // GitLab shows only one of several cases with the same names.
+    // Number repeated runs, because GitLab shows only one of several test cases with the same name.
     const earlier = runs.slice(0, at).filter(({ drill }) => drill === run.drill).length;
     return suiteOf(earlier === 0 ? run : { ...run, drill: `${run.drill} (run ${earlier + 1})` });
   });

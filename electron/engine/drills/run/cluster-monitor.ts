@@ -57,8 +57,8 @@ export class ClusterMonitor {
   }
 
   /**
-   * The returned function lists the nodes that, since this call, have not been seen working and caught up to the slot
-   * decided now.
+   * Returns a function that lists the nodes that have not recovered. A node has recovered if a sample taken after this
+   * call shows it working and caught up to the slot that is decided now.
    */
   followRecovery(): () => string[] {
     const sinceUnixMs = this.#port.faults.clock();

@@ -91,8 +91,8 @@ export class CustomFaults {
   }
 
   /**
-   * Why no further fault may begin yet. The preview counts a healed command as over, but its host may be silent, and a node
-   * that has just lost power still looks alive.
+   * Why the next fault must wait, or null. The preview treats a healed command as over, but its host may not have
+   * confirmed the undo, and a node that has just lost power still looks alive.
    */
   unsettled(status: ClusterStatus): string | null {
     const undone = this.#begun.filter(({ followed }) => typeof followed.held?.undoneMsAgo === 'number');
@@ -100,7 +100,7 @@ export class CustomFaults {
     return open ? `the undo of ${open.title} is not confirmed` : (this.inVain(status, undone)?.message ?? null);
   }
 
-  /** After the healing: a node that still has its old process was not stopped. */
+  /** Call after healing. Reports a command that failed to stop a node, which shows because the node still has its old process. */
   inVain({ members }: ClusterStatus, among: readonly Begun[] = this.#begun): Ended | null {
     const livesOn = ({ nodeId, sample }: MemberStatus) =>
       sample && members.some((now) => now.nodeId === nodeId && now.sample?.startedAtUnixMs === sample.startedAtUnixMs);
@@ -111,7 +111,7 @@ export class CustomFaults {
     return null;
   }
 
-  /** After the healing: a command proves nothing if its nodes were down all along. */
+  /** Call after healing. Reports a command whose nodes were down all along, because it proves nothing. */
   withoutTarget({ members }: ClusterStatus): Ended | null {
     const staysDown = ({ nodeId, alive }: MemberStatus) =>
       alive !== true && members.some((now) => now.nodeId === nodeId && now.alive !== true);
@@ -123,7 +123,7 @@ export class CustomFaults {
     );
   }
 
-  /** Synod cannot tell a command that works until it is ended from one that hangs, so the summary names it. */
+  /** Names the commands that ran until they were terminated. Synod cannot tell whether such a command worked or hung. */
   get remarks(): string[] {
     const cut = this.#begun.filter(({ followed }) => followed.held?.run === 'cut');
     return [...new Set(cut.map(({ title }) => `${title} ran until it was terminated.`))];

@@ -5,7 +5,7 @@ import { type ClusterStatus, memberById } from '../../monitoring/status/cluster-
 import { Ended } from '../file/verdict.ts';
 import { DurabilityWitness, type WitnessParts } from './disk-witness.ts';
 
-/** The loss of writes that are younger than this, plus a round trip, is not seen. */
+/** The monitor misses the loss of writes from the last interval, plus a round trip, before a power cut. */
 const POLL_INTERVAL_MS = 50;
 
 export class DiskMonitor {
@@ -23,7 +23,7 @@ export class DiskMonitor {
     return [...this.#witnesses.values()].flatMap(({ found }) => found);
   }
 
-  /** After a loss, a further power cut could take the last copy of a write. */
+  /** Aborts the drill once a disk has lost writes, because another power cut could destroy the last copy of a write. */
   get ended(): Ended | null {
     return this.found.some(({ holds }) => holds === false) ? new Ended('aborted', 'a disk has lost writes') : null;
   }

@@ -10,7 +10,7 @@ import type { StoredCluster } from '../../state/store/records.ts';
 
 const ANSWER_WITHIN_MS = 20_000;
 
-/** A log as it is found after a stop. `damages`: places before its end that were synced and cannot be read. */
+/** The state of a log after a stop. `damages`: the number of unreadable regions in its synced part. */
 export interface LogAfterStop {
   readonly foundUpTo: number;
   readonly damages: number;
@@ -66,7 +66,10 @@ const deviceSchema = z.object({
   },
 });
 
-/** The whole drives under a file system, through partitions, RAID and LVM. btrfs has a device number of its own. */
+/**
+ * Finds the physical drives under a file system, through partitions, RAID and LVM. Also matches by device name, because
+ * btrfs has its own device number.
+ */
 export function parseDrives(stdout: string): DiskAfterBoot['drives'] {
   const [mount = '', ...json] = stdout.split('\n');
   const [number, source] = mount.trim().split(/\s+/);
@@ -84,7 +87,7 @@ const inspectedSchema = z.object({
   damages: z.array(z.object({ kind: z.string() })),
 });
 
-/** null: the folder is not a node's. A disk that was not mounted at the boot has lost nothing. */
+/** null: the folder holds no node's data. The disk may just not have been mounted at boot, which is not a loss. */
 export function parseLog(stdout: string): LogAfterStop | null {
   const { superblock, segments, damages } = inspectedSchema.parse(JSON.parse(stdout));
   if (superblock.contents === null) return null;

@@ -32,7 +32,7 @@ export class DurabilityWitness {
     this.#last = node.sample;
   }
 
-  /** Before the fault, because the drive may not come back. */
+  /** Call before the fault, because the drive may not come back after it. */
   async prepare(): Promise<void> {
     [this.#bootId, this.#drives] = await Promise.all([this.#parts.bootId(this.node), this.#parts.drives(this.node)]);
   }
@@ -71,7 +71,7 @@ export class DurabilityWitness {
 function compared(before: NodeLogProgress['log'], after: LogAfterStop | null) {
   const ends = { acknowledgedUpTo: before?.syncedUpTo ?? null, foundUpTo: after?.foundUpTo ?? null };
   if (!before || !after) return { ...ends, damages: null, holds: null };
-  // A damaged region stays in the log after it is repaired.
+  // Count only new damage, because a damaged region stays in the log after it is repaired.
   const damages = Math.max(0, after.damages - before.damages);
   return { ...ends, damages, holds: after.foundUpTo >= before.syncedUpTo && damages === 0 };
 }

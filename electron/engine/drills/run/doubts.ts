@@ -39,7 +39,7 @@ export class DrillCaveats {
 
   /** Each fault with the nodes on which no effect was seen. `isWhole`: no node showed an effect. */
   unproven({ members }: ClusterStatus): { title: string; names: string[]; isWhole: boolean }[] {
-    // A short fault may be over before its process has exited. Then the node's next process is the proof.
+    // A short fault may end before the node's process has exited. A new process id then proves the fault's effect.
     const hasRestarted = ({ fault, holder }: Doubt) =>
       fault.disables === 'process' &&
       members.some(({ nodeId, sample }) => nodeId === holder.nodeId && sample && sample.pid !== holder.sample?.pid);

@@ -7,7 +7,7 @@ import { healEverything } from '../../changes/actions/healing.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { nestedOperationRun, type RunningDrill, waitUntil } from './running.ts';
 
-/** A job runner kills a cancelled job after about ten seconds, and the report must be written before. */
+/** A CI runner kills a cancelled job after about ten seconds, and the report must be written by then. */
 const AFTER_STOP_MS = 2000;
 
 type Proof = DrillReport['healing'][number];
@@ -16,7 +16,7 @@ export function recoveryCheck(holds: boolean, yes: string, no: string): Proof {
   return { holds, text: holds ? yes : no };
 }
 
-/** `holds`: every node has answered that it holds no fault. */
+/** The result's `holds` is true if every node has confirmed that it has no fault. */
 export async function endFaults(running: RunningDrill, signal: AbortSignal): Promise<Proof> {
   running.probe.lock.wake();
   running.foreignHeals.release();

@@ -18,13 +18,13 @@ import { type RunningDrill, waitUntil } from './running.ts';
 const GUARD_INTERVAL_MS = 250;
 const TELL_INTERVAL_MS = 1000;
 const FINAL_READ_MS = 30_000;
-/** A new process of a node holds no fault. */
+/** Operations that end or replace a node's process, and so clear its faults. */
 const RENEWING = new Set<Operation['kind']>(['nodeStart', 'nodeStop', 'nodeRestart', 'nodeKill', 'clusterRestart']);
 const BEGIN = 'Start the clients';
 const HEAL = 'Heal, and check the recovery';
 const RECHECK = 'Check the application';
 const JUDGE = 'Evaluate the client results';
-/** Well above the pauses of a busy computer. */
+/** A pause this long means that the console was suspended. A busy computer pauses for far less. */
 const STANDSTILL_MS = 10_000;
 
 /** A stopped operation is still healed and judged. Only `closed` cuts that short. */
@@ -139,7 +139,7 @@ async function runSteps(running: RunningDrill, run: OperationRun) {
       guard.check();
       signal.throwIfAborted();
       await record(step.name, () => runStep(running, { step, moves }, signal), step.verb);
-      // The heal itself may have ended the step, such as "until: healthy".
+      // Check for another console's heal, which may be what ended a step such as "until: healthy".
       await foreignHeals.poll();
       if (foreignHeals.found !== null) throw healedElsewhere(foreignHeals.found);
     }
@@ -151,7 +151,7 @@ async function runSteps(running: RunningDrill, run: OperationRun) {
   }
 }
 
-/** The outcome names what the probes do, so that the audit has their commands. */
+/** The outcome describes each probe, so that the audit log records the probes' commands. */
 async function begin({ drill, probe, application }: RunningDrill, signal: AbortSignal): Promise<string> {
   await waitUntil(() => probe.log.hasWrittenSince(0) && application.tryToBegin(), signal);
   return ['writes are acknowledged', ...drill.probes.map(({ name, text }) => `probe ${name} succeeds (${text})`)].join(
@@ -217,7 +217,8 @@ function startGuard({
     }
   };
   const timer = setInterval(check, GUARD_INTERVAL_MS);
-  // Otherwise the drill would pass with shortened faults, and inject more against the operator's will.
+  // Abort if an operator clears faults. Otherwise the drill would pass with shortened faults, and inject more against the
+  // operator's will.
   const unsubscribe = port.operations.onChange(({ kind, title, clusterId }) => {
     if (clusterId !== order.clusterId) return;
     if (kind === 'faultHeal' || (RENEWING.has(kind) && watch.heldFaults.length > 0))

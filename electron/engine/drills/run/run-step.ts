@@ -28,7 +28,7 @@ import { drilledClusterOf, nestedOperationRun, type RunningDrill, waitUntil } fr
 
 const RETRY_MS = 250;
 const NO_QUORUM = 'it would leave no quorum, and this drill was not allowed to stop writes.';
-/** After these failures nothing has changed. */
+/** These failures change nothing, so the step can be retried. */
 const RETRIED = new Set<FailureKind>(['refused', 'notLeader', 'transferFailed']);
 const DISTURBING = new Set<DrillAction['kind']>(['act', 'command', 'members']);
 
@@ -129,7 +129,7 @@ async function runCommand(running: RunningDrill, move: DrillActionOf<'command'>,
   const standIn = equivalentFaultFor(move);
   if (standIn && !order.mayStopWrites && consequenceOf(status, standIn).after.writable !== true)
     throw refused(NO_QUORUM);
-  // A host that is still shutting down looks alive to its other clusters.
+  // Keep the locks until the stops are undone: a host that is still shutting down looks alive to its other clusters.
   if (ownFaults.areStopsUndone) await sharedHosts.release(signal);
   await sharedHosts.reserve(move, signal);
   watch.noteLeader();

@@ -1,4 +1,7 @@
-/** A command that stops nodes may take their whole hosts down, and the drill's consent covers no other cluster there. */
+/**
+ * Protects other clusters that share a host. A command that stops nodes may take down the whole host, and the drill's
+ * consent does not cover those clusters.
+ */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { maintenanceBounds } from '../../../../cluster-node/shared/contract/services/maintenance.ts';
 import {

@@ -27,7 +27,7 @@ export async function compareVariants(
   predict: (requests: SimulatorRequest[]) => Promise<DrillPrediction[]>,
 ): Promise<WhatIfResult> {
   const drill = parseDrill(text, source);
-  // The clients of a long drill call less often, which must not look like a stop.
+  // The clients of a long drill call less often, and their pauses must not count as stopped writes.
   const stopMs = Math.max(NO_WRITES_MS, STOP_PAUSES * meanThinkMs(drill.budgetMs));
   const seeds = Array.from({ length: RUNS }, (_, at) => seedOfRepetition(seed, at));
   const asked = new Map([{}, ...(variants ?? defaultVariants(real, drill))].map((one) => [variantTitle(one), one]));
@@ -82,7 +82,10 @@ function openingLeader([first]: readonly DrillStep[], voters: Voters): Voters[nu
   return first?.verb === 'failover' ? namedIn([first], voters)[0] : undefined;
 }
 
-/** The next odd size, a shorter and a longer election timeout, a leader that the faults hit and one that they spare. */
+/**
+ * The default variants: the next odd cluster size, a shorter and a longer election timeout, a leader that the faults
+ * hit, and a leader that they miss.
+ */
 function defaultVariants({ voters, electionTimeoutMs, heartbeatMs }: ClusterModel, { steps }: Drill): WhatIfVariant[] {
   const nodes = voters.length + 1 + (voters.length % 2);
   const { min, max } = timeoutBounds.electionTimeoutMs;
@@ -99,7 +102,10 @@ function defaultVariants({ voters, electionTimeoutMs, heartbeatMs }: ClusterMode
   ];
 }
 
-/** All the variant's nodes are up, since the incident may still affect the real cluster. A string is an error. */
+/**
+ * Returns the variant's model, or an error message. All its nodes are up, even if the incident still affects the real
+ * cluster.
+ */
 function applyVariant(real: ClusterModel, variant: WhatIfVariant, { steps }: Drill): ClusterModel | string {
   const { nodes = real.voters.length, syncMs = real.syncMs, roundTripMs = real.roundTripMs } = variant;
   const { heartbeatMs = real.heartbeatMs, electionTimeoutMs = real.electionTimeoutMs } = variant;

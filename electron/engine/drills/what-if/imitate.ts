@@ -1,4 +1,4 @@
-/** Writes the drill that imitates a period from its causes, and says where the two differ. */
+/** Writes a drill that imitates an incident from its detected causes, and says where the drill differs from the incident. */
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { faultTtl } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { InstallMode } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
@@ -18,9 +18,9 @@ import { type StandInFault, standInFaultsFor } from './stand-ins.ts';
 
 /** These causes need no step if a concurrent cause has a step. An injected fault is imitated from its effects. */
 const ACCOMPANYING = new Set(['majorityGone', 'catchUp', 'faultInjected']);
-/** An incident is noticed after its cause, and may end before it. */
+/** A margin around the incident, which is detected after its cause begins and may end before its cause ends. */
 const AROUND_MS = 10_000;
-/** The clients find the leader before the first fault. */
+/** Time for the clients to find the leader before the first fault. */
 const LEAD_MS = 2000;
 const SPARE_MS = 30_000;
 const SPARE_ELECTIONS = 5;
@@ -70,7 +70,10 @@ export function drillFromIncident(given: IncidentFacts, { name, place, timeZone 
   return { ...imitation, text };
 }
 
-/** A post-mortem counts a pause as part of a CPU shortage, but the CPU fault never stops a node for that long. */
+/**
+ * Makes a long pause a cause of its own. A post-mortem treats it as a symptom of a CPU shortage, but the CPU fault
+ * never stops a node for that long.
+ */
 function keepingLongPauses(found: NamedCause): NamedCause {
   return found.name === 'paused' && periodMs(found) >= faultTtl.min ? { ...found, symptomOf: [] } : found;
 }
@@ -83,7 +86,10 @@ function within(matter: Period, one: StandInFault): StandInFault[] {
   return [{ ...one, fromUnixMs: Math.max(fromUnixMs, one.fromUnixMs), toUnixMs: Math.min(toUnixMs, one.toUnixMs) }];
 }
 
-/** The current latencies may still reflect the incident, and the drill would add its faults on top of them. */
+/**
+ * Estimates the cluster's normal latencies. The current latencies may still reflect the incident, and the drill would
+ * add its faults on top of them.
+ */
 function usualSpeed({ nodes }: IndexedFacts): IncidentDrill['speed'] {
   const syncMs = median(nodes, ({ samples }) => lowerQuartile(samples, ({ fsyncP50Ms }) => fsyncP50Ms));
   const roundTripMs = median(nodes, ({ reports }) => lowerQuartile(reports, (report) => report.roundTripMs));

@@ -15,7 +15,7 @@ import type { DetectedCause, NamedCause, LinkSilence } from '../../incidents/cau
 import { leadersIn } from '../../incidents/causes/effect.ts';
 import type { IndexedFacts } from '../../incidents/causes/facts.ts';
 
-/** Links of one cut fall silent within a sample of each other, and TCP brings them back one by one. */
+/** The links of one cut fall silent within one sample of each other, but TCP restores them at different times. */
 const BEGIN_APART_MS = 1500;
 const SHARED_RATIO = 0.5;
 
@@ -180,8 +180,8 @@ function linksAround({ nodes }: DetectedCause, facts: Nodes): string {
 }
 
 /**
- * One cut for each set of links that were silent together. It ends when the first of them is back. A shape is preferred
- * to single links, because it also fits a larger cluster.
+ * Returns one cut for each set of links that were silent together, ending when the first link recovers. Prefers a
+ * partition shape to a list of links, because a shape also fits a larger cluster.
  */
 function linkCutsOf(silences: readonly LinkSilence[], facts: Nodes): (Cut & Period)[] {
   const isTogether = (a: Period, b: Period) =>

@@ -49,7 +49,10 @@ export interface LinkOptions {
 const HELLO_TIMEOUT_MS = 15_000;
 /** The agent sends a sample every second. After this long without data, it counts as lost. */
 const SILENCE_MS = 6000;
-/** A host may be silent for as long as it took to start the agent, up to this. A new start would only slow it further. */
+/**
+ * A slow host may stay silent for as long as its agent took to start, up to this limit. Restarting the agent would only
+ * slow the host further.
+ */
 const MAX_SILENCE_MS = 60_000;
 const MAX_UNSENT_BYTES = 1 << 20;
 const MAX_STDERR_BYTES = 4096;
@@ -132,7 +135,7 @@ export class AgentLink {
   #receive(chunk: Buffer): void {
     if (this.#over) return;
     if (this.#greeted) this.#watchdog.progress();
-    // A long line is still arriving, and all replies are queued behind it.
+    // Count this as progress for all pending calls: their replies are queued behind a long line that is still arriving.
     if (!chunk.includes('\n')) for (const { patience } of this.#pending.values()) patience.progress();
     for (const message of this.#messagesIn(chunk)) this.#dispatch(message);
   }
@@ -156,7 +159,7 @@ export class AgentLink {
     const startMs = Math.round(performance.now() - this.#openedAtMs);
     const silenceMs = Math.min(Math.max(SILENCE_MS, startMs), MAX_SILENCE_MS);
     const onSilent = () => this.#end('silent', `nothing was received for ${formatDuration(silenceMs)}`);
-    // The first sample costs many times as much as a later one.
+    // Until the first sample, CPU use counts as progress, because that sample costs many times as much as later ones.
     const measure = async () => (this.#hasSampled ? null : ((await this.#options.channel.measureCpu?.()) ?? null));
     this.#watchdog.stop();
     this.#watchdog = new ProgressTimeout(silenceMs, onSilent, { measure });

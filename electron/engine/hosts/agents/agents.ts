@@ -44,7 +44,7 @@ function systemCommand({ runtimeVersion, releaseVersion }: AgentVersions): Shell
 }
 
 export interface AgentPoolOptions extends Omit<SessionOptions, 'target' | 'listener'> {
-  /** The host that a known node belongs to. What a clone of that host says of the node is dropped. */
+  /** Returns the host that a known node belongs to. Reports about the node from a clone of that host are dropped. */
   readonly hostOf?: (nodeId: string) => string | undefined;
 }
 

@@ -10,7 +10,7 @@
  * they no longer overlap, a clock was set, and older observations are dropped.
  */
 const MAX_BOUNDS = 60;
-/** A sample that is this much below the estimate is not just delayed: the host's clock was set back. */
+/** If a sample implies an offset this far below the estimate, it was not just delayed: the host's clock was set back. */
 const JUMP_MS = 2000;
 /** Typical drift of an uncorrected quartz clock: 50 parts per million. */
 const DRIFT = 50e-6;

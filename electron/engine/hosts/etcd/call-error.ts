@@ -17,7 +17,7 @@ export class EtcdCallError extends Error {
   readonly code: number | null;
   /** Set for the refusals that callers tell apart. */
   readonly refusal: Refusal | undefined;
-  /** The connection was accepted, and then nothing came in time. That says nothing about the cluster. */
+  /** The connection was accepted, but no data arrived in time. This reveals nothing about the cluster's state. */
   readonly isSilence: boolean;
 
   constructor(kind: EtcdCallError['kind'], message: string, details: Details = {}) {
@@ -54,7 +54,7 @@ const certainlyNotNow = new Set([
   'etcdserver: server stopped',
   'there is no connection available',
 ]);
-/** etcd's API fixes these texts, and has nothing else to tell its errors apart. */
+/** etcd's API defines these exact messages, and offers no other way to tell its errors apart. */
 const refusals = new Map<string, Refusal>([
   ['etcdserver: mvcc: database space exceeded', 'noSpace'],
   ['etcdserver: not leader', 'notLeader'],

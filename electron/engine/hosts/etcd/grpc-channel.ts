@@ -24,11 +24,11 @@ import { growingWindow } from './receive-window.ts';
 const MAX_MESSAGE_BYTES = 4 << 20;
 
 export interface EtcdTimeouts {
-  /** How long a call may go without progress. The node waits as long for a majority. */
+  /** How long a call may go without progress. Also sent to the node, as the limit on its wait for a majority. */
   readonly callMs: number;
   /** For each stage of opening the connection. */
   readonly connectMs: number;
-  /** Waits longer for a node that answers pings. Not for clients whose calls measure the cluster. */
+  /** Waits longer for a node that answers pings. Leave it off for clients that measure the cluster's performance. */
   readonly isPatient?: boolean;
 }
 
@@ -125,7 +125,8 @@ export class GrpcChannel {
 
   #open({ session }: Connection, path: string, headers: Record<string, string>): http2.ClientHttp2Stream {
     const { operator, why } = this.#endpoint;
-    // Without a user-agent: a node would answer a request for a snapshot with etcd's database.
+    // Send no user-agent. If it saw one, a node would answer a snapshot request with etcd's database instead of Synod's
+    // snapshot.
     return session.request({
       ':method': 'POST',
       ':path': path,

@@ -93,7 +93,7 @@ async function firstOfBoth(to: EtcdEndpoint, tunnel: Tunnel, limits: Limits): Pr
     return first;
   } catch (error) {
     const errors = (error as AggregateError).errors as EtcdCallError[];
-    // Advice follows from the code of the cause. A certificate's error through the tunnel says more than a closed port.
+    // The cause's code determines the advice. Prefer the tunnel's cause: a certificate error says more than a closed port.
     const causes = errors.map(({ cause }) => cause as NodeJS.ErrnoException | undefined);
     const cause = causes.findLast((one) => one?.code !== undefined) ?? causes[0];
     const isSilence = errors.some((one) => one.isSilence);
@@ -146,7 +146,8 @@ function handshake(socket: Duplex, route: Route, { connectMs, signal }: Limits):
     const fail = (cause?: Error, isSilence = false) => {
       stopWaiting();
       reject(notConnected(route, cause, isSilence));
-      // A session alone would wait for a socket that is still connecting, which the system ends only after minutes.
+      // Destroy the socket too. The session would wait for a socket that is still connecting, which takes minutes to time
+      // out.
       socket.destroy();
       session.destroy();
     };

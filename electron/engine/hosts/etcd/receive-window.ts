@@ -1,6 +1,7 @@
 /**
- * Paces what a node sends. The window of a connection begins small, and doubles whenever the link has carried that much
- * within a second. So a steady link holds two seconds of data at most, and samples pass beside it in the same tunnel.
+ * Paces the data that a node sends. The connection's receive window starts small, and doubles whenever a full window
+ * arrives within a second. A steady link thus buffers at most two seconds of data, so samples in the same tunnel still
+ * get through.
  */
 import type { Http2Session } from 'node:http2';
 

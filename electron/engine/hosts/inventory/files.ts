@@ -8,7 +8,7 @@ import { FileNotRead, readSmallFile } from '../../state/computer/small-file.ts';
 import { refuseInventory } from './problems.ts';
 
 export const MAX_INVENTORY_BYTES = 4 * 2 ** 20;
-/** Files and folders. With MAX_FOLDER_DEPTH, this also ends links that lead in a circle. */
+/** Counts files and folders. Together with MAX_FOLDER_DEPTH, this also stops symlink loops. */
 const MAX_FILES = 50_000;
 const MAX_FOLDER_DEPTH = 16;
 

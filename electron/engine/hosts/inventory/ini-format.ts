@@ -10,7 +10,7 @@ const SECTION = /^\[([^:\]\s]+)(?::(\w+))?\]\s*(?:#.*)?$/s;
 /** Throws FailureError `badInventory`. */
 export function readIni(inventory: Inventory, text: string, file: string): void {
   let [group, kind] = ['ungrouped', 'hosts'];
-  // A group may be used before its own section.
+  // Groups that so far have only a `vars` section. They are checked at the end, because a group may be defined later.
   const onlyVariables = new Map<string, SourceLocation>();
   const children: { parent: string; child: string; origin: SourceLocation }[] = [];
   for (const [index, written] of text.split('\n').entries()) {

@@ -96,7 +96,7 @@ function inventoryLabels(host: ListedHost, labelFrom = ''): { labels: Labels | u
   for (const [key, name] of sourcesIn(labelFrom)) {
     const variable = host.variable(name);
     if (variable === undefined || variable.value === null || variable.value === '') continue;
-    // As numbers, the racks 1.1 and 1.10 would be equal.
+    // Use the digits as written, because as numbers the racks 1.1 and 1.10 would be equal.
     const { data: value, error } = labelValueSchema.safeParse(
       (variable.digits ?? variableText(variable)).toLowerCase(),
     );

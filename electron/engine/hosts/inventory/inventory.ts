@@ -3,7 +3,7 @@ import { encodingProblem } from '../../../contract/text-file.ts';
 import { withSourceLocation, type SourceLocation, refuseInventory } from './problems.ts';
 
 export const MAX_HOSTS = 10_000;
-/** Variables, hosts in groups and groups in groups, with ranges, aliases and child groups written out. */
+/** Limits the total number of variables and group memberships, after ranges, aliases and child groups are expanded. */
 export const MAX_ENTRIES = 1_000_000;
 const MAX_NAME_CHARACTERS = 253;
 const MAX_WARNINGS = 100;
@@ -197,7 +197,7 @@ export function refuseTooManyHosts(origin: SourceLocation): never {
   return refuseInventory(origin, `an inventory can have at most ${MAX_HOSTS} hosts.`);
 }
 
-/** Names are displayed, so this also rejects a misplaced variable, which Ansible would treat as a name. */
+/** Also rejects a misplaced variable. Ansible would take it for a name, and Synod would then display its value. */
 export function checkName(name: string, origin: SourceLocation): void {
   const problem = encodingProblem(name);
   if (problem !== null) refuseInventory(origin, `${problem}.`);

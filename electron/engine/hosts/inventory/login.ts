@@ -11,7 +11,7 @@ import { type SshSettingName, sshArguments } from './ssh-arguments.ts';
 
 const MAX_VALUE_CHARACTERS = 2000;
 
-/** undefined: the inventory does not say, so the SSH configuration does. */
+/** A field is undefined if the inventory does not set it. The SSH configuration then decides. */
 export interface InventoryLogin {
   readonly address: string;
   readonly port: number | undefined;
@@ -31,19 +31,19 @@ const VARIABLES: Readonly<Record<SshSettingName, readonly string[]>> = {
   identityfile: ['ansible_ssh_private_key_file', 'ansible_private_key_file'],
   proxyjump: [],
 };
-/** Ansible gives ssh the first of these before the settings from variables, and the others after them. */
+/** On ssh's command line, Ansible puts `ansible_ssh_args` before the settings from variables, and the other two after them. */
 const ARGUMENTS = ['ansible_ssh_args', 'ansible_ssh_common_args', 'ansible_ssh_extra_args'];
 const SECRETS = ['password', 'ssh_pass', 'ssh_password', 'private_key', 'ssh_private_key'].map(
   (end) => `ansible_${end}`,
 );
 const OVER_SSH = /^(ansible\.(builtin|legacy)\.)?(ssh|smart|paramiko|paramiko_ssh)$/;
 
-/** The SSH configuration may put address and user into commands, so they have no character that a shell acts on. */
+/** The SSH configuration may insert the address and the user into commands, so neither may contain shell metacharacters. */
 const ADDRESS = /^[\p{L}\p{N}_:][\p{L}\p{N}_.:%-]*$/u;
 const USER = /^[\p{L}\p{N}_][\p{L}\p{N}_.@\\+-]{0,63}$/u;
 const JUMP = /^(ssh:\/\/)?([\p{L}\p{N}_.@%+-]+@)?([\p{L}\p{N}_%][\p{L}\p{N}_.%-]*|\[[\w:.%]+\])(:\d{1,5})?$/u;
 
-/** What to do about a value that is not read. */
+/** The advice for a value that Synod cannot read. */
 const writeOut = (other: string) => `Use a literal value in the inventory, or ${other}.`;
 const BY_HAND = writeOut('add this host by its address');
 const NEXT_STEPS: Readonly<Record<SshSettingName, string>> = {
@@ -70,7 +70,7 @@ export function inventoryLogin(host: ListedHost, instead: Instead): InventoryLog
       return one && text !== undefined ? { text, variable: one.variable } : undefined;
     });
     const afterwards = late.find((one) => one !== undefined);
-    // The address from a variable is not an option but ssh's destination, which any HostName replaces.
+    // Ansible passes the address variable as ssh's destination, not as an option, so any HostName option overrides it.
     const before = setting === 'hostname' ? (early ?? afterwards) : early;
     return before ?? first(host, VARIABLES[setting], NEXT_STEPS[setting]) ?? afterwards;
   };
@@ -102,7 +102,7 @@ function refuseOtherConnection(host: ListedHost): void {
   });
 }
 
-/** With jump hosts from the operator, arguments that cannot be read are passed over. */
+/** If the operator has specified the jump hosts, arguments that cannot be parsed are skipped instead of refused. */
 function argumentsIn(host: ListedHost, name: string, { via }: Instead) {
   const variable = host.variable(name);
   if (variable === undefined || variable.value === null) return undefined;
@@ -169,7 +169,7 @@ function secretWarnings(host: ListedHost): string[] {
   );
 }
 
-/** Ansible's environment variables have these names in capitals, so people write them that way here too. */
+/** Warns about variable names in capitals. People write them that way because Ansible's environment variables are in capitals. */
 function capitalWarnings(host: ListedHost): string[] {
   return [...Object.values(VARIABLES).flat(), ...ARGUMENTS]
     .flatMap((name) => host.variable(name.toUpperCase()) ?? [])

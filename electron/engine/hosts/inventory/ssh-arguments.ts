@@ -49,7 +49,7 @@ export function sshArguments(text: string): SshArguments {
 
 const keywordOf = (name: string): string => (name.startsWith('-') ? name : name.toLowerCase());
 
-/** Before ProxyJump, a jump host was written as `ssh -W %h:%p user@host`. null: it is another command. */
+/** Parses a ProxyCommand of the form `ssh -W %h:%p user@host`, the predecessor of ProxyJump. null: any other command. */
 function jumpOf(command: string): { via: string; unused: string[] } | null {
   if (command.toLowerCase() === 'none') return { via: 'none', unused: [] };
   const [program = '', ...words] = shellWords(command, { comments: false }) ?? [];

@@ -86,7 +86,7 @@ export class YamlFile {
     addHostsFromPattern(this.#inventory, { pattern, group, variables, origin });
   }
 
-  /** A single name may stand for a map with that name. */
+  /** A plain string is shorthand for a map with that string as its only key. */
   #section({ name, node, origin }: Entry): Entry[] {
     const only = valueOf(node);
     if (typeof only === 'string') return [{ name: only, node: null, origin }];
@@ -125,7 +125,7 @@ function valueOf(node: Node | null): InventoryValue {
   return node.type === 'PLAIN' && node.tag !== 'tag:yaml.org,2002:str' ? yamlValue(text) : text;
 }
 
-/** The library's own messages quote the file. */
+/** Replaces the YAML library's messages, because they quote the file, which may contain passwords. */
 const SYNTAX: Partial<Record<ErrorCode, string>> = {
   BAD_INDENT: 'check the indentation, and that brackets are closed',
   TAB_AS_INDENT: 'indent with spaces, not with tabs',

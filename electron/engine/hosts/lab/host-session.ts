@@ -95,8 +95,8 @@ function attach(channel: ServerChannel, child: ChildProcessWithoutNullStreams): 
     child.stdout.destroy();
     child.stderr.destroy();
     child.stdin.destroy();
-    // Only if the session was cut off. After a normal exit, background processes keep running, as with sshd. One may
-    // have been started just now and not have called setsid yet.
+    // Hang up only if the session was cut off. After a normal exit, background processes keep running, as with sshd, even
+    // those that have just started and not yet called setsid.
     if (group !== undefined && exit === null) hangUp(group);
   });
 }
@@ -119,9 +119,9 @@ function signalGroup(group: number, signal: NodeJS.Signals): boolean {
 }
 
 /**
- * Lets stdout and stderr write alternately, each chunk completely. ssh2 stores one waiting chunk per stream, but only
- * resumes stdout when the window opens. It also does not remove a resumed chunk, and would send it again for stderr.
- * So only one stream may wait at a time, and sent chunks are cleared.
+ * Serializes writes to stdout and stderr, to work around two ssh2 bugs. ssh2 keeps one pending chunk per stream, but
+ * resumes only stdout when the window opens. It also keeps the resumed chunk, and would send it again for stderr. So
+ * only one stream may have a pending chunk, and sent chunks are cleared.
  */
 class WriteQueue {
   readonly #channel: ServerChannel & {

@@ -6,7 +6,10 @@ import { ownUser } from '../../state/computer/own-user.ts';
 import { whyCannotHostNodes } from '../../state/computer/system.ts';
 import { MAX_ROOT_BYTES } from './lab-state.ts';
 
-/** Leaves room for the longest socket path of a node. Earlier releases made labs up to MAX_ROOT_BYTES, which stay where they are. */
+/**
+ * Leaves room for a node's longest socket path. Labs of earlier releases may have paths of up to MAX_ROOT_BYTES, and
+ * are not moved.
+ */
 const MAX_NEW_ROOT_BYTES = 48;
 
 /**

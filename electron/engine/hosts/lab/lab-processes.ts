@@ -71,7 +71,7 @@ async function allPids(): Promise<number[]> {
 }
 
 async function asLabProcess(pid: number, root: string): Promise<LabProcess | null> {
-  // Identified first, so that no signal is sent if the process id is reused meanwhile.
+  // Identify the process first, so that a process that reuses its id in the meantime gets no signal.
   const identity = await identifyProcess(pid);
   if (identity === null || !(await belongs(pid, root))) return null;
   return { identity, command: await commandOf(pid) };

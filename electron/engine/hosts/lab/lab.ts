@@ -75,7 +75,7 @@ export async function labUp(options: LabUpOptions): Promise<LabState> {
     const root = await createLabRoot(resolve(options.root));
     checkLength(root);
     const state = await withLabLock(labLayout(root).lock, async () => await bringUp(root, options));
-    // The lab was removed while this call waited for the lock, which is gone as well.
+    // null: the lab and its lock file were removed while this call waited for the lock, so try again.
     if (state !== null) return state;
   }
 }
@@ -200,7 +200,7 @@ type RunningServer = Pick<ListeningReport, 'identity' | 'hosts'>;
 async function runningServer(root: string): Promise<RunningServer | null> {
   const report = parseJsonAs(serverReportSchema, await readIfPresent(labLayout(root).server));
   if (report?.kind === 'listening' && (await isAlive(report.identity))) {
-    // In a copy of a lab's folder, this is the server of the original.
+    // If the lab's folder is a copy, its report names the original lab's server, so check the owner.
     const owner = await labRootOf(report.identity.pid);
     if (owner === null || owner === root) return report;
   }
@@ -252,10 +252,9 @@ async function startServer(state: LabState, program: LabServerProgram): Promise<
 }
 
 /**
- * Only one process at a time may change a lab. It holds an SQLite lock on a file, which the kernel releases when the
- * process ends.
- * Runs `change` while holding the lock. Waits up to `timeoutMs` for another holder, then throws. Returns null without
- * running `change` if the lock's folder does not exist (any longer).
+ * Runs `change` while holding the lab's lock, so that only one process at a time changes a lab. It is an SQLite file
+ * lock, which the kernel releases when the process ends. Waits up to `timeoutMs` for another holder, then throws.
+ * Returns null without running `change` if the lock's folder does not exist.
  */
 export async function withLabLock<T>(path: string, change: () => Promise<T>, timeoutMs = 30_000): Promise<T | null> {
   const endsAt = performance.now() + timeoutMs;

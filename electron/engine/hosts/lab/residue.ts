@@ -61,8 +61,8 @@ async function leftUnixSockets(root: string): Promise<LabResidue[]> {
 }
 
 /**
- * Processes of this user that listen on the lab's addresses. Labs of earlier releases share theirs. So a port that
- * another user or another lab of this user has now is not counted.
+ * Finds this user's processes that still listen on the lab's addresses. Labs of earlier releases share addresses, so
+ * ports that now belong to another user or another lab are ignored.
  */
 async function leftListeners(root: string, scope: ResidueScope): Promise<LabResidue[]> {
   const places = [...scope.ports, ...scope.hosts.map(({ address, sshPort }) => ({ address, port: sshPort }))];

@@ -5,7 +5,7 @@
 import type { ExecOptions } from '../ssh/command-run.ts';
 import type { SentScript } from '../ssh/run-script.ts';
 
-/** The simulated host has one implementation for each, and does not compile without it. */
+/** The simulated host must implement each of these scripts, or it does not compile. */
 export type ScriptName =
   | 'answer'
   | 'observe'

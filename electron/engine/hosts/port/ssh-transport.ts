@@ -38,7 +38,10 @@ export function sshSession(executor: Executor): HostSession {
 const SAMPLES = 8;
 const SAMPLE_BYTES = 32 * 1024;
 
-/** Values may be encrypted or compressed already. Compressing those only costs time, while the cluster may be down. */
+/**
+ * Samples the file, because its values may already be encrypted or compressed. Compressing them again would waste time
+ * while the cluster may be down.
+ */
 async function isCompressible(path: string): Promise<boolean> {
   const file = await open(path);
   try {

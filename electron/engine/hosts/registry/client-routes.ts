@@ -1,7 +1,7 @@
 /**
- * How this console reaches the client API of nodes: at their client ports, and through SSH where a port gives no
- * connection. Whoever can log in to a node's host owns its data, so the node's own socket needs no key of the cluster
- * and no valid certificate.
+ * Routes from this console to the nodes' client API: directly to the client port, or through SSH if that fails. The
+ * route to a node's own socket needs neither the cluster's key nor a valid certificate, because whoever can log in to
+ * the host already controls its data.
  */
 import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { localClientAddressOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
@@ -39,7 +39,10 @@ interface Request {
 
 /** The head start of a client port, unless SSH was needed last time. */
 const SSH_AFTER_MS = 250;
-/** A node that is down from the start makes every attempt fail, and each relay is a process on its host. */
+/**
+ * The pause after a failed relay. Each relay starts a process on the host, and all of them fail if the node is down
+ * from the start.
+ */
 const RELAY_PAUSE_MS = 2000;
 
 export class ClientRoutes {
@@ -62,7 +65,8 @@ export class ClientRoutes {
       const route = (only?: ConnectionRoute) =>
         this.#route(cluster, member, { tls, end: 'socket', ...(only && { only }) });
       if (tls === null) return [route('tunnel')];
-      // If a port that has just worked falls silent, its host is probably gone, and SSH takes long to notice that.
+      // Try SSH separately: if a port that just worked goes silent, its host is probably down, and SSH is slow to notice
+      // that.
       return this.#lastRoutes.get(member.nodeId) === 'direct' ? [route('direct'), route('tunnel')] : [route()];
     });
     return [...routes.flatMap((all) => all.slice(0, 1)), ...routes.flatMap((all) => all.slice(1))];
@@ -105,7 +109,7 @@ export class ClientRoutes {
       onlyRoute: () => request.only ?? taken,
       onRoute: (route: ConnectionRoute) => {
         taken = route;
-        // This computer may have moved to another network, so no other port is relied on either.
+        // This computer may have moved to another network, so forget the last routes of all nodes.
         if (route === 'tunnel' && this.#lastRoutes.get(nodeId) === 'direct') this.#lastRoutes.clear();
         this.#lastRoutes.set(nodeId, route);
       },
@@ -136,7 +140,8 @@ export class ClientRoutes {
 function targetsOf({ place }: StoredCluster, member: StoredMember, { tls, end }: Request): RelayTarget[] {
   if (end === 'port') return [portOf(member)];
   const node = (place === 'system' ? hostPaths('system') : hostPaths('home', '.')).node(member.nodeId);
-  // Nodes of earlier releases have no socket. They admit their own peer certificate, as a client without a user.
+  // Nodes of earlier releases have no socket, so fall back on the client port. They accept their own peer certificate
+  // there, as a client without a user.
   return [{ path: node.apiSocket }, { ...portOf(member), ...(tls === null && { tlsDir: node.tlsDir }) }];
 }
 

@@ -1,7 +1,7 @@
 /**
- * The lowest of the engine's contexts. A context lists the services of its folder and of those below it, and a function
- * takes the lowest one that has what it needs. Above this one: `LiveContext`, `ClusterContext`, `ApplyContext`
- * and `ProvisioningParts`.
+ * The engine's base context. Each context lists the services of its own folder and of the lower layers, and a function
+ * takes the smallest context that has what it needs. The larger ones are `LiveContext`, `ClusterContext`,
+ * `ApplyContext` and `ProvisioningParts`.
  */
 import type { Logger } from 'pino';
 import type { HostView } from '../../../contract/model.ts';

@@ -68,8 +68,8 @@ const OF_CLIENTS = 'client.';
 export type KnownFacts = Pick<HostFacts, 'user' | 'privilege' | 'libc'>;
 
 /**
- * `known`: facts that are not asked for again. null: ask for all, which also tries sudo. The host logs it if that is
- * refused.
+ * `known`: facts that the script need not collect again. If null, it collects all facts and tries sudo, and the host
+ * logs any refusal of sudo.
  */
 export function factsScript(node: NodeAddresses, known: KnownFacts | null = null): string {
   const { peer, client } = listenAddressesOf(node);

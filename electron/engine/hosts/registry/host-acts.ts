@@ -93,7 +93,7 @@ export async function removeHost(
   });
 }
 
-/** `HostRegistry.remove` itself refuses a host with a node that the store lists. */
+/** Refuses a host with nodes that this console does not know. `HostRegistry.remove` refuses a host with known nodes. */
 async function refuseUnlisted({ store, previewRemoval }: HostActionParts, { hostId, name }: StoredHost): Promise<void> {
   if (store.listMembersOnHost(hostId).length > 0) return;
   const { unlisted, warnings } = await previewRemoval(hostId);

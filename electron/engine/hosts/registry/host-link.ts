@@ -1,4 +1,7 @@
-/** What `Hosts` needs of its connections to know reachability and facts. A simulated fleet has its own. */
+/**
+ * The connection methods that `HostRegistry` uses to learn reachability and facts. A simulated fleet has its own
+ * implementation.
+ */
 
 import type { StoredHost } from '../../state/store/records.ts';
 import type { HostConnectionState } from '../ssh/connection.ts';

@@ -58,8 +58,8 @@ export class HostTargets {
   }
 
   /**
-   * The configuration is read for each login, so changes apply to the next one. Only a command that has listed hosts
-   * keeps what it has read, or an import would read all hosts' files for each host.
+   * The SSH configuration is reread for each login, so edits apply to the next login. Only a command that has listed
+   * the hosts reuses what it read, because an import would otherwise reread all files for each host.
    */
   get #world(): SshConfigEnvironment {
     const caller = currentCaller();
@@ -93,7 +93,8 @@ export class HostTargets {
   }
 
   /**
-   * After a move, the host's keys are stored under its id. Its address may belong to another machine before or later.
+   * After a host has moved, its keys are stored under its id, because its address may belong to another machine at
+   * another time.
    */
   async #ownName(host: StoredHost): Promise<Pick<SshTarget, 'hostKeyAlias'>> {
     const known = await readKnownHosts([this.ownKnownHosts(host)]);

@@ -144,7 +144,7 @@ export class HostRegistry {
     return this.#live.get(hostId)?.reachability.state === 'reachable';
   }
 
-  /** Call before retrying a login. Returns true only if the last login was refused. */
+  /** Clears a refused login, and returns true if the last login was refused. Call it before retrying the login. */
   forgetRefusal(hostId: string): boolean {
     const live = this.#live.get(hostId);
     if (live?.reachability.state !== 'authFailed') return false;
@@ -172,7 +172,10 @@ export class HostRegistry {
     return this.view(host.hostId);
   }
 
-  /** Checks the new address. A host that has moved may still be recorded at it, but then has different keys. */
+  /**
+   * Refuses a new address that another host already has. Allows it if their host keys differ, because that host may
+   * have moved away while its record still has the address.
+   */
   async #refuseOthersAt(wanted: HostAddress, host: StoredHost): Promise<void> {
     for (const other of duplicateHostsOf(wanted, this.#othersThan(host)))
       if (other.name === wanted.name || !(await this.targets.areDifferent(host, other)))
@@ -206,7 +209,7 @@ export class HostRegistry {
       this.#options.store.putHost(moved);
       also?.();
     });
-    // No `await` between the change in the store and this: a caller could put the old address back into the pool.
+    // Do not `await` between the store update and these lines, or a caller could put the old address back into the pool.
     this.#live.get(hostId)?.unsubscribe();
     this.#pool.remove(hostId);
     this.#observe(moved);
@@ -299,7 +302,7 @@ export class HostRegistry {
       if (live.reachability.state !== 'reachable') this.#sees(host, reached.state());
       live.gathered = gathered;
       if (known === null) live.askedAllAtUnixMs = answeredAt;
-      // The script reads the clock at its end, so that time is closer to the answer than to the question.
+      // The script reads the clock last, so `hostUnixMs` is closer to `answeredAt` than to `askedAt`.
       live.clockOffsetMs = gathered.hostUnixMs === null ? null : offset(gathered.hostUnixMs, askedAt, answeredAt);
     }
     this.#options.store.putHost({ ...this.get(hostId), facts: gathered.facts, place: gathered.place });

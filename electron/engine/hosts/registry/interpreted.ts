@@ -4,7 +4,7 @@ import { type ShellCommand, ShellFragment, sh } from '../ssh/basics/shell-comman
 /** Exit code if the host has neither Python nor Perl. */
 export const NO_INTERPRETER_EXIT_CODE = 90;
 
-/** The command replaces or ends its shell. */
+/** The returned command always ends in `exec` or `exit`, so nothing after it runs in the same shell. */
 export function pythonOrPerlCommand(programs: { python: string; perl: string }, args: readonly string[]): ShellCommand {
   const python = new ShellFragment(sh`-c ${programs.python} ${args}`);
   const perl = new ShellFragment(sh`-e ${programs.perl} ${args}`);

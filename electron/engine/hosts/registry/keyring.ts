@@ -23,7 +23,7 @@ export async function keyringOrMemory(): Promise<SecretStore> {
 async function hasKeyring(): Promise<boolean> {
   if (!desktopConventions.usesSecretService || !process.env['DBUS_SESSION_BUS_ADDRESS']) return false;
   try {
-    // This finds no secret. It prints an error only if there is no keyring.
+    // Look up a secret that does not exist. The tool then prints an error only if there is no keyring.
     const { stderr } = await run(['lookup', ...attributes('probe:')], { timeoutMs: PROBE_TIMEOUT_MS });
     return stderr === '';
   } catch {

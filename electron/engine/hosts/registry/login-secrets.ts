@@ -15,8 +15,8 @@ export interface SecretSources {
 }
 
 /**
- * For a trial login. Does not change the secret that was given for the host. `secret`: used instead of it. null: use
- * the given one.
+ * A secret store for a trial login, which leaves the host's stored secret unchanged. `secret`: the secret to try
+ * instead, or null to use the stored one.
  */
 export function provisionalSecrets(
   secrets: SecretStore,
@@ -75,7 +75,7 @@ export function loginSecrets(host: { hostId: string; name: string }, sources: Se
   };
 }
 
-/** null: no secret is known. `isGiven`: it was given for this host, whatever the host asks. */
+/** null: no secret is known. `isGiven`: the operator gave the secret for this host, so it answers any of the host's prompts. */
 async function knownSecret(
   key: string,
   hostId: string,

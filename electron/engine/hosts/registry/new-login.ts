@@ -75,7 +75,10 @@ async function targetFor(
   return { ...target, knownHostsPath, hostKeyAlias: before.hostId };
 }
 
-/** If no key is known and this is the expected one, trusts it. Otherwise throws the error again, or `otherMachine`. */
+/**
+ * Trusts the offered key if the host has no known key and the offered one has the expected fingerprint. Otherwise
+ * rethrows the error, or throws `otherMachine`.
+ */
 async function trustExpected(
   error: unknown,
   login: NewLogin,

@@ -7,8 +7,8 @@ import { pythonOrPerlCommand, NO_INTERPRETER_EXIT_CODE } from './interpreted.ts'
 
 export interface OwnAddress {
   /**
-   * `untried`: the host cannot try it, or did not finish. `local`: only the host itself could connect. `foreign`: no
-   * interface of the host has it.
+   * `untried`: the host cannot run the test, or did not finish it. `local`: only the host itself could connect to the
+   * address. `foreign`: none of the host's interfaces has the address.
    */
   readonly state: 'usable' | 'untried' | 'unresolved' | 'local' | 'foreign';
   /** What the host resolves the address to. null: it does not resolve. */
@@ -55,8 +55,8 @@ export function isLocalOnly(address: string): boolean {
 }
 
 /**
- * Shell lines that need `say`. They start no process for the address at which SSH has arrived, nor for a loopback
- * address that was given as such: those are of hosts on one machine.
+ * Shell lines that need the `say` function. They skip the test for the address at which SSH arrived, and for an
+ * explicit loopback address, which means that the hosts share one machine.
  */
 export function ownAddressScript(address: string): string {
   if (isLocalOnly(address)) return `say bind ${shellQuote(`given ${address}`)}`;
@@ -78,7 +78,7 @@ export function parseOwnAddress(stdout: string): OwnAddress {
   const line = [...stdout.matchAll(/^hostsLine=(\d+) (\S+)$/gm)].find(([, , address]) => address === resolved);
   const found = { resolved, reachedAt, hostsLine: line === undefined ? null : Number(line[1]) };
   if (said === 'given') return { ...found, state: 'usable' };
-  // If the console also connected through loopback, the name belongs to the console's own computer.
+  // A loopback result is acceptable only if SSH also arrived through loopback: the host is then the console's own computer.
   if (resolved !== null && isLocalOnly(resolved) && !isLocalOnly(reachedAt ?? '')) return { ...found, state: 'local' };
   if (said === 'bound') return { ...found, state: 'usable' };
   return { ...found, state: said === 'unresolved' || said === 'foreign' ? said : 'untried' };

@@ -96,7 +96,10 @@ export class PromptQueue {
     this.#changed();
   }
 
-  /** A caller that can answer counts even before it watches the prompts, because logins begin when it connects. */
+  /**
+   * True if somebody can answer this asker's prompts. A caller that can answer counts even before it watches the
+   * prompts, because logins begin as soon as it connects.
+   */
   #isHeard(asker: EngineCaller | null): boolean {
     const listeners = [...this.#watchers.values(), ...[...presentCallers].filter(({ canAnswer }) => canAnswer)];
     return listeners.some((listener) => sees(listener, asker));

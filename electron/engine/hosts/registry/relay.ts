@@ -35,7 +35,7 @@ const end = (error) => { if (error) console.error(error.message); process.stdin.
   });
 })(0);`.replaceAll(/\n\s*/g, ' ');
 
-/** For the login, and again for a relay that starts without using the CPU. */
+/** The timeout for the login, and then again for the relay to start. The relay's use of the CPU extends it. */
 const OPEN_WITHIN_MS = 15_000;
 const MAX_STDERR = 500;
 

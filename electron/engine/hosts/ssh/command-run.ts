@@ -17,7 +17,7 @@ export interface ExecOptions {
   expectedExitCodes?: readonly number[] | undefined;
   /** Written to the command's stdin, which is then closed. Default: closed immediately. */
   stdin?: string | Uint8Array | Readable | undefined;
-  /** Receives stdout, of any size, and is ended with it. The result's `stdout` then has only its beginning. */
+  /** Receives all of stdout, and is ended when stdout ends. The result's `stdout` then holds only the beginning. */
   stdoutTo?: Writable | undefined;
   /** Called with the number of `stdin` bytes that have reached the host, if `stdin` is a stream or is long. */
   onArrived?: ((bytes: number) => void) | undefined;

@@ -61,7 +61,10 @@ export class BlockOffsets {
     this.#ends.push({ fileByte: endByte, sentByte: (this.#ends.at(-1) ?? this.#before).sentByte + sentBytes });
   };
 
-  /** `sentByte` must not decrease between calls. Without compressed blocks, it is the file offset itself. */
+  /**
+   * Maps an offset in the sent bytes to an offset in the file; without compression they are equal. `sentByte` must not
+   * decrease between calls.
+   */
   fileByteAt(sentByte: number): number {
     while (sentByte >= (this.#ends[0]?.sentByte ?? Infinity)) this.#before = this.#ends.shift() ?? this.#before;
     const [before, end] = [this.#before, this.#ends[0]];

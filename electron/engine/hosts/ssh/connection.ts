@@ -49,7 +49,7 @@ export interface SshPoolOptions {
   keepaliveIntervalMs?: number | undefined;
   /** How long a connection may take to answer after sleep or a change of network. Default: 3,000. */
   probeTimeoutMs?: number | undefined;
-  /** Node executable for questions of the system's ssh. Default: this process's executable. */
+  /** Node executable that answers the prompts of the system's ssh. Default: this process's executable. */
   nodePath?: string | undefined;
   /** Random numbers from 0 to 1. Default: Math.random. */
   random?: (() => number) | undefined;
@@ -217,7 +217,7 @@ export class HostConnection {
     if (link === null) return;
     const answer = link.start(sh`:`).then(
       (running) => running.close(),
-      // "No session free" is an answer, too.
+      // A "no session free" error also proves that the connection is alive.
       () => {},
     );
     const silent = Symbol('silent');

@@ -4,10 +4,13 @@ import { hasOutputMarker, shellPidIn } from './basics/own-output.ts';
 import { type ShellCommand, sh } from './basics/shell-command.ts';
 
 const SEARCHED_BYTES = 64 << 10;
-/** A tick is 10 ms. A program that only runs its timers takes minutes for this many. */
+/** A tick is 10 ms of CPU time. An idle program that only runs its timers needs minutes to use this many ticks. */
 const TICKS_PER_UNIT = 10;
 
-/** After the name in proc_pid_stat(5), field 2 is the parent, and 12 to 15 are the times, with those of ended children. */
+/**
+ * Counting from after the process name in proc_pid_stat(5), field 2 is the parent's pid, and fields 12 to 15 are the
+ * CPU times of the process and its exited children.
+ */
 const SUM_BELOW_TOP = `{ pid = $1; sub(/.*[)] /, ""); parent[pid] = $2; ticks[pid] = $12 + $13 + $14 + $15 }
 END {
   for (pid in ticks) {

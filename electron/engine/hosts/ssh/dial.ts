@@ -10,7 +10,7 @@ export interface DialOptions extends Omit<ConnectOptions, 'stream'> {
   openProxy: OpenProxyStream;
   /** Waits until this host may connect. Returns a function that lets the next one connect. */
   enter: () => Promise<() => void>;
-  /** Node executable for questions of the system's ssh. */
+  /** Node executable that answers the prompts of the system's ssh. */
   nodePath: string;
 }
 
@@ -34,7 +34,7 @@ function refused(target: SshTarget): SshError {
   });
 }
 
-/** Adds the parts of the SSH configuration that Synod ignored, because they may be the reason. */
+/** Adds the ignored parts of the SSH configuration to the error, because they may have caused it. */
 function withPassedOver(target: SshTarget, error: SshError): SshError {
   const passedOver = target.passedOver ?? [];
   if (passedOver.length === 0) return error;

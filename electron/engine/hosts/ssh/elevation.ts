@@ -66,7 +66,7 @@ export async function trySudoPassword(
   const options = { stdin: `${elevation.password}\n`, expectedExitCodes: [0, 1] };
   const { exitCode, stderr } = await connection.exec(command, options);
   if (exitCode === 0) return 'taken';
-  // sudo only says that a login is not in sudoers after the right password.
+  // sudo reports that a login is not in sudoers only after it has accepted the password.
   const refusal = stderr
     .split('\n')
     .find((line) => /not in the sudoers|not allowed to|may not run|afraid I can't do that/.test(line));

@@ -121,7 +121,7 @@ function commandStream(target: SshTarget, command: string): Duplex {
   const child = startInShell(command, { replacesShell: true });
   const stream = new Duplex({
     read: () => child.stdout.resume(),
-    // If the command does not accept more data, its exit explains why.
+    // Ignore write errors: the command's exit explains why it stopped reading.
     write: (chunk, _encoding, done) => void child.stdin.write(chunk, () => done()),
     final: (done) => void child.stdin.end(() => done()),
     destroy: (error, done) => {

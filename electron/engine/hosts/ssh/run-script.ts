@@ -34,7 +34,8 @@ export async function runScript(
 ): Promise<string> {
   const { shell, name, effect } = script;
   const mark = `synod-end-${randomBytes(6).toString('hex')}\n`;
-  // The mark follows the output, so it also shows that no output is missing. A stream must not contain it.
+  // The mark follows the output, so it also proves that the output is complete. If stdout is streamed to the caller, the
+  // mark goes to stderr instead.
   const markedIn = options.stdoutTo === undefined ? 'stdout' : 'stderr';
   const printMark = `echo ${mark.trim()}${markedIn === 'stderr' ? ' >&2' : ''}`;
   const sent =

@@ -34,8 +34,8 @@ export interface UploadRequest {
   /** Permission bits, such as 0o755. */
   mode: number;
   /**
-   * Path at which the host may already have the same file, as this computer does. It is copied from there instead of
-   * sent.
+   * A path where the host may already have the same file, as it does if it is this computer. The host then copies the
+   * file from there, and nothing is sent.
    */
   alsoAt?: string | undefined;
   /** Compress, if the host has zstd or gzip. */
@@ -190,7 +190,7 @@ function receiveCommand(
   const { sha256, totalBytes } = parts.file;
   const path = request.remotePath;
   const part = partOf(request);
-  // Both programs fail if their input was cut off. The size of the received data shows that as well.
+  // Tolerate exit code 1, which zstd and gzip return for truncated input. The size of the received data reveals that too.
   const receive = parts.codec === null ? sh`cat` : sh`{ ${parts.codec} -dc || [ $? -eq 1 ]; }`;
   // Creates a new file instead of truncating the old one. An interrupted upload may still be writing to that.
   const start = parts.fromByte === 0 ? sh`rm -f -- ${part}` : sh`[ ! -L ${part} ] || exit 1`;

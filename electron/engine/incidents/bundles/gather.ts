@@ -36,11 +36,11 @@ import { withoutKeyNames } from './pure/key-names.ts';
 import { redactBundle } from './pure/scrub.ts';
 
 const MAX_WAIT_MS = 60_000;
-/** `inspect` reports a damaged folder with these exit codes, too. */
+/** The exit codes with which `inspect` prints a report, including a report of a damaged folder. */
 const INSPECTED = [0, 1, nodeExitCodes.dataRefused];
 /** An answer has at most 600 rows, so a query for a longer period would lose resolution. */
 const SECONDS_A_QUESTION = 540;
-/** A longer period has full resolution only where an incident begins or ends. Elsewhere its rows keep the peaks. */
+/** Periods longer than this get full resolution only where an incident begins or ends. The coarser rows keep the peaks. */
 const MAX_DETAILED_MS = 2 * 3_600_000;
 const COARSE_ROWS = 18;
 
@@ -108,7 +108,7 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
   return redactBundle(bundle, request.replaceAddresses ? addressReplacer(machineNames(parts, bundle)) : (text) => text);
 }
 
-/** Leaves out the samples that a read of only this period would not have. */
+/** Drops the samples that lie outside this period and its margins. */
 function narrowed(facts: IncidentFacts): IncidentFacts {
   const isNear = ({ atUnixMs, spanMs }: { atUnixMs: number; spanMs: number }) =>
     atUnixMs >= facts.fromUnixMs - BASELINE_PERIOD_MS && atUnixMs - spanMs <= facts.toUnixMs + TRAILING_MARGIN_MS;

@@ -22,7 +22,7 @@ export function nodeAbsencesOf({ events, samples, lastRun: last, readAtUnixMs }:
     if (!lastRun) return [];
     // A host that was suspended as a whole runs its watchdog only when it resumes.
     const frozen = lastRun.exitReason === 'watchdog' ? samples.findLast((one) => one.atUnixMs < atUnixMs) : undefined;
-    // The last sample that was read need not be the last of its run.
+    // If `frozen` is the last sample that was read, its run may have had later samples.
     const isOfThatRun =
       frozen !== undefined && frozen !== samples.at(-1) && frozen.atUnixMs > (starts[at - 1]?.atUnixMs ?? 0);
     const agoMs = Math.max(lastRun.agoMs, isOfThatRun ? atUnixMs - frozen.atUnixMs : 0);
@@ -56,7 +56,7 @@ function withoutFailedTries(all: readonly NodeAbsence[], signsOfLife: readonly P
   return joined;
 }
 
-/** From the first start that failed, the node is down for another reason than the one that ended its run. */
+/** Splits an absence at the first failed start, because from then on the node is down for a different reason. */
 function partsOf(
   { agoMs, failedStart, ...how }: NodeRunEnd,
   atUnixMs: number,
@@ -79,8 +79,8 @@ function partsOf(
 }
 
 /**
- * The time since the node's last sample, if its process is there but does nothing: it does not answer the console, or
- * no peer hears it. `reports`: what the peers measured of it.
+ * The period since the node's last sample, if its process exists but is frozen: it does not answer the console, or no
+ * peer hears it. `reports`: the peers' measurements of the node.
  */
 export function frozenPeriodOf(
   { samples, problem, lastRun, readAtUnixMs, present, events }: NodeRecording,

@@ -1,4 +1,4 @@
-/** Drills and faults stop nodes and move the leader without an operation of that kind. The rules need these acts too. */
+/** Derives operator actions from drills and faults, which stop nodes and move the leader without a separate operation. */
 import { describeFault } from '../../../../cluster-node/shared/contract/faults/fault-kinds.ts';
 import type { IncidentFacts } from '../../../contract/causes.ts';
 import type { FaultView } from '../../../contract/model.ts';

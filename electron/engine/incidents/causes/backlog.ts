@@ -26,7 +26,7 @@ const commitStalls = (facts: IndexedFacts) => [...stallsAt(facts.nodes, 'stalled
 const untilDrained = (stalls: readonly Period[]): Period[] =>
   episodesOf(stalls).map(({ fromUnixMs, toUnixMs }) => ({ fromUnixMs, toUnixMs: toUnixMs + DRAIN_MS }));
 
-/** Returns a test for whether requests at `node` waited for a disk or a quorum in a period, by the rule of the status. */
+/** Returns a predicate: did requests at `node` wait for a disk or a quorum in a period? The status uses the same rule. */
 export function backlogTestFor(facts: IndexedFacts, node: NodeFacts): (period: Period) => boolean {
   const commits = untilDrained(commitStalls(facts));
   const syncs = new Map(facts.nodes.map((one) => [one, untilDrained(stallsAt([one], 'longestSyncMs'))]));

@@ -41,9 +41,9 @@ interface Strength {
 }
 
 export interface DetectedCause extends Period, Omit<CauseSign<NodeFacts>, 'name'> {
-  /** A clause with what and where, but without the time. With a `subject`, the rest of that clause. */
+  /** A clause that says what happened and where, but not when. If `subject` is set, the clause omits the subject. */
   readonly text: string;
-  /** Names the one node. `plural` replaces `text` if the same happened to several: "were frozen". */
+  /** The node that is the clause's subject. `plural` replaces `text` if several nodes were affected: "were frozen". */
   readonly subject?: { readonly name: string; readonly plural: string };
   /** Replaces the formatted period, if that would not read well. */
   readonly time?: string;
@@ -59,7 +59,7 @@ export interface DetectedCause extends Period, Omit<CauseSign<NodeFacts>, 'name'
   readonly briefs?: readonly string[];
   /** The nodes that the advice is about, if they differ from those that are blamed. */
   readonly adviceFor?: readonly NodeFacts[];
-  /** If the cause explains the effect on several nodes, one step names all of them. */
+  /** If the cause explains the effect on several nodes, a single piece of advice names all of them. */
   readonly hasJointAdvice?: boolean;
   /** Replaces the catalog's advice with one that only a console can give, as in the status. */
   readonly advice?: Advice | undefined;
@@ -70,7 +70,7 @@ export interface DetectedCause extends Period, Omit<CauseSign<NodeFacts>, 'name'
 export interface CauseRule {
   /** Worth reporting, but does not explain why writes were affected. It may still explain its own `harm`. */
   readonly explainsNothing?: true;
-  /** The cause can keep requests from reaching a node, and no node records those. */
+  /** The cause can keep requests from reaching a node, so the lost requests appear in no record. */
   readonly losesRequests?: true;
   /** The cause also happens regularly in a healthy cluster, so it may fall within an effect by chance. */
   readonly isRoutine?: true;
@@ -80,7 +80,7 @@ export interface CauseRule {
   find(facts: IndexedFacts, name: CauseName): DetectedCause[];
   /** Whether a more specific cause already reports this one. It is then neither found nor ruled out. */
   isFoundAsAnother?(facts: IndexedFacts): boolean;
-  /** A clause with a sign of the cause that was too weak for `find`. The cause is then not ruled out. */
+  /** Describes evidence of the cause that was too weak for `find`. Such evidence keeps the cause from being ruled out. */
   sign?(facts: IndexedFacts, name: CauseName): string | null;
   /** A sentence that rules the cause out if nothing was found. null: it was not measured. */
   against(facts: IndexedFacts): string | null;

@@ -58,7 +58,10 @@ function stepsOf(period: Period, maxCount = STEPS.maxCount): Period[] {
   return Array.from({ length }, (_, at) => periodEndingAt(period.fromUnixMs + (at + 1) * stepMs, stepMs));
 }
 
-/** If little was recorded before the period, its first steps are used too, but preferably none of the effect. */
+/**
+ * Chooses the baseline. If too little was recorded before the period, uses the period's first steps too, avoiding the
+ * effect if possible.
+ */
 function baselineSteps<Step extends Period>(earlier: Step[], steps: Step[], effect: Period | null): Step[] {
   if (earlier.length >= STEPS.minBaseline) return earlier;
   const leading = steps.slice(0, Math.ceil(steps.length / 4));
@@ -97,7 +100,7 @@ function shiftOf(
   return { ...toPeriod(best), signal, node, score, baseline: toPeriod(compared), before: level(0.5) };
 }
 
-/** The most significant shifts come first. If the effect began before the period, so does the comparison. */
+/** Returns the most significant shifts first. If the effect began before the period, the search starts with the effect. */
 export function findSignalShifts(facts: IndexedFacts, effect: Period | null): SignalShift[] {
   const { fromUnixMs, toUnixMs } = facts.asked;
   const period = {
@@ -121,7 +124,10 @@ export function findSignalShifts(facts: IndexedFacts, effect: Period | null): Si
 
 const isStrongShift = ({ score }: Pick<SignalShift, 'score'>) => score >= STRONG_SCORE;
 
-/** Compares one event with the time before it. A source is more specific than a symptom, so it may be briefer. */
+/**
+ * Whether the signal shifted strongly during `event`. A `source` signal is more specific than a symptom, so a shorter
+ * shift is enough.
+ */
 export function hasStrongShift({ nodes }: IndexedFacts, signal: MetricSignal, event: Period): boolean {
   const sustainedMs = signal.role === 'source' ? SUSTAINED_MS / 2 : SUSTAINED_MS;
   const weight = Math.min(1, periodMs(event) / sustainedMs);
@@ -130,10 +136,10 @@ export function hasStrongShift({ nodes }: IndexedFacts, signal: MetricSignal, ev
   );
 }
 
-/** Only a lack of CPU is normal on some hosts. */
+/** A sustained cause is chronic, except for CPU starvation, which is normal on some hosts. */
 export const isChronicCause = (one: NamedCause) => periodMs(one) >= SUSTAINED_MS && one.name !== 'cpuStarved';
 
-/** How far the signals of a cause moved. A hard fact has no signal, and no change outweighs it. */
+/** Scores a cause by how far its signals moved. A hard fact, such as an exit, has no signal and scores Infinity. */
 export function causeScoreOf(one: NamedCause, shifts: readonly SignalShift[]): number {
   const indicates = ({ causes }: MetricSignal) => causes.includes(one.name);
   if (one.cause.isRoutine) return 0;
@@ -141,7 +147,7 @@ export function causeScoreOf(one: NamedCause, shifts: readonly SignalShift[]): n
   return highest(shifts, (shift) => (indicates(shift.signal) && periodsOverlap(shift, one) ? shift.score : null)) ?? 0;
 }
 
-/** A change that is much stronger than all `reasons`, and for which nothing that was `found` accounts. */
+/** Finds a shift that is much stronger than all `reasons`, and that no cause in `found` explains. */
 export function unexplainedShift(
   shifts: readonly SignalShift[],
   reasons: readonly NamedCause[],
@@ -151,7 +157,8 @@ export function unexplainedShift(
     const score = causeScoreOf(one, shifts);
     // A cause that is part of the baseline cannot stand out from it.
     const isOld = isChronicCause(one) && overlapMs(one, shift.baseline) >= periodMs(shift.baseline) / 4;
-    // Only a signal that indicates another cause can put a plain one in doubt. Empty reads do not freeze a node.
+    // An obvious cause yields only to a signal that indicates another cause. Empty reads, for example, cannot freeze a
+    // node.
     const isPlain = isStrongShift({ score }) || one.name === 'paused' || (one.strength?.stalledMs ?? 0) >= FREEZE_MS;
     const isExempt = !one.cause.isRoutine && (isOld || (isPlain && shift.signal.causes.length === 0));
     return isExempt || score * MUCH_STRONGER_RATIO >= shift.score;
@@ -177,7 +184,7 @@ export function signalChangesOf(facts: IndexedFacts, shifts: readonly SignalShif
   const steps = stepsOf(charted, STEPS.charted);
   const short = (value: number | null) => value && Number(value.toPrecision(3));
   return shown.map(({ signal, node, alike = [], before, ...shift }) => {
-    // The nodes that stayed calm are the comparison, if there are any.
+    // Compare with the nodes whose signal did not shift, if there are any.
     const moved = alike.length + 1 < facts.nodes.length ? [node, ...alike] : [node];
     const own = (period: Period) => short(meanIn(node, signal, period));
     const others = (period: Period) =>

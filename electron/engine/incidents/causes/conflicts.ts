@@ -18,7 +18,7 @@ export function clientConflictsIn(
     .filter((row) => row.kind === kind && (period === undefined || periodsOverlap(row, period)));
 }
 
-/** Earlier releases record neither limited calls nor conflicts. The lists expire before the samples do. */
+/** Earlier releases record neither rate-limited calls nor conflicts. Also, the traffic lists expire before the samples. */
 export function areConflictsRecorded(facts: IndexedFacts): boolean {
   return facts.nodes.every(({ samples, traffic: [oldest] }) =>
     itemsDuring(samples, facts).every(

@@ -57,7 +57,7 @@ export function isConsequence(one: NamedCause, source: NamedCause): boolean {
   if (!periodContains({ fromUnixMs: fromUnixMs - SAMPLE_SKEW_MS, toUnixMs: toUnixMs + AFTERMATH_MS }, one))
     return false;
   const { kind = 'command', nodeIds = [] } = fault;
-  // A delay silences a link or takes the majority only at its beginning.
+  // An injected delay can silence a link or cost the majority only when it begins.
   if (kind === 'slowLinks' && one.name !== 'linkSlow' && !beginsAtOnce(one, source)) return false;
   if (ofAny.has(one.name)) return signs[kind] !== ofClients;
   const isThere =

@@ -8,7 +8,10 @@ import { lastedText } from './words.ts';
 
 /** An effect that outlasts its causes by this much has another cause. Old samples are ten seconds long. */
 const LATE_MS = 12_000;
-/** A cause that only probes find is dated less exactly than its symptoms, so it need not cover all of their time. */
+/**
+ * The share of an effect that counts as full coverage. It is below 1 because probes date a cause less exactly than its
+ * symptoms.
+ */
 export const COVERED_RATIO = 0.8;
 /** Causes that cover less of a long effect do not account for it. */
 const MINOR_RATIO = 0.25;
@@ -18,7 +21,7 @@ const ROUTINE_RATIO = 0.5;
 export const beginsWithEffect = (cause: Period, effect: Period) =>
   Math.abs(effect.fromUnixMs - cause.fromUnixMs) < LATE_MS;
 
-/** The cluster needs some time to recover after each cause. */
+/** The parts of `effect` that no cause covers. Each cause is extended by `recoveryMs`, because recovery takes time. */
 function uncovered(effect: Period, causes: readonly Period[], recoveryMs = SAMPLE_SKEW_MS): Period[] {
   return uncoveredPeriods(
     effect,
@@ -50,14 +53,15 @@ export function effectCoverageOf(facts: Period, effect: Period | null, candidate
     effect !== null && (byName.get(name) ?? []).some((one) => beginsWithEffect(one, effect));
   const isUnexplained = seen !== null && isMinor(shareOf(seen, candidates));
   const hasFullCause = candidates.some((one) => share(one) >= COVERED_RATIO && !one.fault && began(one));
-  // With the time to recover, short routine events would cover any effect of the load that makes them frequent.
+  // If a better cause exists, give routine events no recovery time. Load makes them so frequent that they would cover any
+  // effect.
   const hasBetterCause = candidates.some((one) => !one.cause.isRoutine && share(one) >= COVERED_RATIO && began(one));
   const routineShares = hasBetterCause ? sharesWith(0) : shares;
   const isCoincidence = ({ cause, name }: NamedCause) =>
     cause.isRoutine && (routineShares.get(name) ?? 0) < ROUTINE_RATIO;
   return {
     accountsFor: (one: NamedCause) => !isUnexplained && !isCoincidence(one) && !(hasFullCause && isMinor(share(one))),
-    /** A cause that had long been there without this effect counts half, as does a fault that did nothing. */
+    /** Sorts the main cause first. A cause that long predates the effect counts half, as does a fault that had no consequence. */
     mainFirst<One extends NamedCause>(reasons: readonly One[], isIdle: (one: NamedCause) => boolean): One[] {
       const isOld = (one: NamedCause) => effect !== null && one.fromUnixMs < effect.fromUnixMs && !began(one);
       const weight = (one: NamedCause) => Math.min(COVERED_RATIO, share(one)) / (isOld(one) || isIdle(one) ? 2 : 1);

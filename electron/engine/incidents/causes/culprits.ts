@@ -29,7 +29,10 @@ function mostOf<One extends Row>(rows: readonly One[], by: (row: Row) => number,
   return rankRows(rows, by).find((row) => by(row) > Math.max(whole, total(rows, by)) / 2);
 }
 
-/** "api at 10.0.0.7", and ' with KV/Range under "/registry/pods/"'. A part that no one row dominates is null or empty. */
+/**
+ * Returns `who`, such as "api at 10.0.0.7", and `what`, such as ' with KV/Range under "/registry/pods/"'. Omits the
+ * client, method or prefix if none has more than half of the traffic.
+ */
 export function culpritOf(traffic: ClientTraffic, by: (row: Row) => number): { who: string | null; what: string } {
   const client = mostOf(traffic.clients, by);
   const method = mostOf(traffic.methods, by)?.method;

@@ -1,4 +1,4 @@
-/** The mass deletions of a period. Each node records them, so the records of one deletion become one. */
+/** Finds the mass deletions of a period. Every node records each deletion, so duplicates are dropped. */
 import type { MassDeletion } from '../../../../cluster-node/shared/contract/calls/recording.ts';
 import { authorName } from '../../../../cluster-node/shared/contract/clients/stamp.ts';
 import type { IndexedFacts } from './facts.ts';

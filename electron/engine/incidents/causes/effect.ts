@@ -37,7 +37,7 @@ const MIN_STOP_MS = 1000;
 /** Clients commonly give up on a write after this long. */
 const PATIENCE_MS = 3000;
 const RECENT_WRITES_MS = 15_000;
-/** A shorter effect does not hide one that lasts three times as long. */
+/** An effect shorter than this is ranked down if another effect lasts at least three times this long. */
 const HICCUP_MS = 5000;
 /** Duration beyond this adds no weight, so that a lasting minor problem does not hide a short outage. */
 export const WEIGHED_MS = 60_000;
@@ -49,7 +49,7 @@ export interface ClientEffect extends CauseEvidence {
   readonly isHarm: boolean;
   /** Text that follows the time, if the effect happened more than once. */
   readonly again?: string;
-  /** From the start of the first effect that adjoins this one to the end of the last, if that is much longer. */
+  /** The combined period of this effect and the effects that adjoin it. Set only if that period is much longer. */
   readonly impact?: Period;
   /** Requests succeeded, but late. */
   readonly isSlowness?: true;
@@ -88,7 +88,7 @@ export function clientEffectsOf(
   const lasting = facts.focus === null ? all.filter(isLasting) : [];
   const score = (effect: ClientEffect) => {
     const ms = totals.get(effect.text) ?? 0;
-    // A short outage at the start is how the lasting problem began.
+    // A short outage that begins together with a lasting problem is part of that problem, so it is not ranked down.
     const isHiccup =
       ms < HICCUP_MS && lasting.some((one) => Math.abs(one.fromUnixMs - effect.fromUnixMs) > PATIENCE_MS);
     return Math.min(effect.weight, isHiccup ? effectWeights.slow : Infinity) * Math.min(WEIGHED_MS, Math.max(1, ms));
@@ -194,13 +194,13 @@ export function hasMajorityRecords(facts: IndexedFacts, period: Period): boolean
   return isMajority(nodes.filter((node) => node.problem === null || diskHangOf(node) !== null).length, nodes.length);
 }
 
-/** A decision between two stops does not end the outage, unless some write was acknowledged in time. */
+/** Merges consecutive stops into one outage, even if a slot was decided between them, unless a write was acknowledged in time. */
 function untilServed({ nodes }: IndexedFacts, sorted: readonly Period[]): Period[] {
   const isServed = (sample: TimedSample) => sample.writes && (sample.commitP50Ms ?? 0) < PATIENCE_MS;
   const bridges = sorted
     .map((stop, at) => ({ fromUnixMs: stop.toUnixMs, toUnixMs: sorted[at + 1]?.fromUnixMs ?? stop.toUnixMs }))
     .filter((gap) => periodMs(gap) <= RECENT_WRITES_MS && !samplesIn({ nodes }, gap).some(isServed))
-    // An idle cluster was able to serve, unless something waited.
+    // A gap without writes counts as part of the outage only if requests were waiting. Otherwise the cluster was just idle.
     .filter((gap) =>
       nodes.some(({ samples }) => itemsDuring(samples, gap).length > 0 && itemsDuring(samples, gap).every(isWaitedFor)),
     );
@@ -215,12 +215,12 @@ function againOf(stop: Period, all: readonly Period[]): string {
   return `and ${more === 1 ? 'once more' : `${more} more times`}, ${durationText(total(all, periodMs))} in total`;
 }
 
-/** A node that is down records nothing of the clients that try to reach it. */
+/** Whether the node had writes just before the period. While it is down, it cannot record its clients' attempts. */
 function hadWriters({ samples }: NodeFacts, { fromUnixMs }: Period): boolean {
   return itemsDuring(samples, periodEndingAt(fromUnixMs, RECENT_WRITES_MS)).some(({ writes }) => writes);
 }
 
-/** Writes that the quota or an alarm refused are the harm of those causes. */
+/** Excludes writes that the quota or an alarm refused, because those causes report them as their own `harm`. */
 const failedWrites = (sample: TimedSample) => (sample.isMemoryShort || sample.refusesPuts ? 0 : sample.failedWrites);
 
 /** A write that its client dropped at once is not a failure of the node. */
@@ -374,7 +374,7 @@ export function describeLeadership(facts: IndexedFacts, { leaders, reasons, isNa
   if (second !== undefined) return `${second.name} took over leadership${isNamed ? '' : ` from ${first.name}`}`;
   if (isNamed) return null;
   const own = reasons.filter(({ nodes }) => nodes.length === 1);
-  // Nodes that are restarted one after another do not cost the majority.
+  // Count only nodes that were in trouble at the same time. A rolling restart does not cost the majority.
   const [troubled = new Set<NodeFacts>()] = own
     .map((one) => new Set(own.flatMap((other) => (other === one || overlapMs(one, other) > 0 ? other.nodes : []))))
     .sort((a, b) => b.size - a.size);

@@ -38,7 +38,7 @@ export function findExitCauses(facts: IndexedFacts, cause: CauseName, kinds: rea
           ...toPeriod(absence),
           nodes: [node],
           strength: { isDown: true },
-          // A change of the whole cluster says more than the stops that it needed.
+          // If a cluster-wide operation stopped the node, name the operation, which is more informative than the stop.
           ...(act?.nodeId === null && { briefs: [`"${act.title}"`] }),
           text,
           subject: { name: `${node.name} on ${node.hostName}`, plural: pluralOf(text) },
@@ -63,7 +63,7 @@ export function findExitCauses(facts: IndexedFacts, cause: CauseName, kinds: rea
   );
 }
 
-/** "node-1 and node-2 each …" fits every predicate. */
+/** Makes a predicate plural. Only "was" is conjugated; any other verb gets "each": "node-1 and node-2 each …". */
 const pluralOf = (text: string) => (text.split(' ')[0] === 'was' ? `were${text.slice('was'.length)}` : `each ${text}`);
 
 export const alarmsFor = ({ alarms: spans }: NodeFacts, cause: CauseName) =>

@@ -90,7 +90,7 @@ export function risingEpisodes(facts: IndexedFacts, figure: ValueGetter<TimedSam
           totalRateIn(facts, rise, figure) > RISE_RATIO * totalRateIn(facts, baseline, figure),
       );
   };
-  // One baseline may have been quiet by chance.
+  // A single baseline period may have been quiet by chance, so also compare with the median of several.
   const isAtypical = (rise: Period) => {
     const length = Math.floor(Math.min(BASELINE_PERIOD_MS, rise.fromUnixMs - firstUnixMs) / BASELINE_MS);
     const earlier = Array.from({ length }, (_, at) =>

@@ -36,7 +36,7 @@ import { futurePeriodNotes, mayHideProblem, missingRecords, whyEmpty } from './u
 
 const MAX_EVIDENCE = 12;
 const MAX_OTHER_EFFECTS = 2;
-/** The holdings of a client that does read can outlast its load by two recording intervals of five seconds. */
+/** Even a client that reads its responses can show full buffers for two 5 s recording intervals after its load ends. */
 const STILL_FULL_MS = 12_000;
 
 interface ClosedIncident extends Period {
@@ -101,7 +101,7 @@ export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?
   const matter = effect ?? facts.asked;
   const isTimely = (one: NamedCause) => mayLeadTo(one, matter) && !isOrdinary(one);
   const suspects = suspectsOf(facts, distinct.filter(isTimely), effect);
-  // Problems on the nodes that kept running may be mere consequences.
+  // If a silent node is a suspect, problems on the nodes that kept running may only be consequences.
   const isBystander = ({ nodes }: NamedCause) =>
     suspects.length > 0 &&
     nodes.length > 0 &&
@@ -184,7 +184,7 @@ export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?
   return { explanation, facts, notable };
 }
 
-/** Many problems of clients open no incident. A short incident that falls within the period must not hide them. */
+/** Many client problems open no incident. Widens the focus to the whole period if a short incident would hide such a problem. */
 function refocused(facts: IndexedFacts, found: readonly NamedCause[]): IndexedFacts {
   const isHidden = (one: NamedCause) => one.harm && overlapMs(one, facts) > 2 * periodMs(facts.asked);
   return !facts.goesOn(facts.asked) && found.some(isHidden) ? { ...facts, focus: null, asked: toPeriod(facts) } : facts;
@@ -213,7 +213,7 @@ function openIncidentIn({ incidents = [], clusterId, focus }: IndexedFacts, { to
   return open && focus ? { fromUnixMs: open.beganAtUnixMs, toUnixMs } : undefined;
 }
 
-/** An effect that starts or ends with its incident takes that time from it, so that the time is the same everywhere. */
+/** Snaps an effect's start and end to those of its incident if they are close, so that the same times appear everywhere. */
 function alignedEffect(effect: ClientEffect, incident: Period | undefined): ClientEffect {
   if (incident === undefined) return effect;
   const aligned = (period: Period): Period => {
@@ -226,7 +226,7 @@ function alignedEffect(effect: ClientEffect, incident: Period | undefined): Clie
   return { ...effect, ...aligned(effect), ...(effect.impact && { impact: aligned(effect.impact) }) };
 }
 
-/** A fault explains whatever its consequences would. If it lasts throughout, a brief cause explains nothing. */
+/** An injected fault explains any effect that its consequences explain. If it spans the effect, brief causes are ignored. */
 function withFaults(all: readonly NamedCause[], matter: Period, couldExplain: (one: NamedCause) => boolean) {
   const faults = all.filter(({ fault }) => fault !== undefined);
   const faultOf = (one: NamedCause) => faults.find((fault) => isConsequence(one, fault));
@@ -284,7 +284,10 @@ export function findAllCauses(facts: IndexedFacts): NamedCause[] {
   });
 }
 
-/** The nodes without a readable record whose silence could be the cause: they took the majority, or it began with the effect. */
+/**
+ * The silent nodes without a readable record that could be the cause: either their loss cost the majority, or their
+ * silence began with the effect.
+ */
 function suspectsOf(facts: IndexedFacts, found: readonly NamedCause[], effect: ClientEffect | null): NodeFacts[] {
   const all = membersDuring(facts, effect ?? facts.asked);
   const silences = found.filter(
@@ -325,8 +328,8 @@ export function withSymptomsFolded(all: readonly NamedCause[]): NamedCause[] {
 }
 
 /**
- * If a cause repeats on the same nodes, keeps only the occurrence that matters most. It counts the others of its rank,
- * or all within `recursIn` if the effect repeats too, and shows all as evidence.
+ * If a cause repeats on the same nodes, keeps only its most important occurrence, with all others as evidence. The
+ * repeat count covers the occurrences of equal rank, or all within `recursIn` if the effect repeats too.
  */
 function withoutRepeats(
   facts: IndexedFacts,
@@ -343,7 +346,7 @@ function withoutRepeats(
     recursIn: Period | null;
   },
 ): (NamedCause & ReportedCause)[] {
-  // Two clients, or two kinds of refusal, each need their own step.
+  // Group by advice too, because different clients or kinds of refusal need different next steps.
   const stepOf = (one: NamedCause) =>
     one.cause.explainsNothing && one.nodes.length === 0 ? asNextStep(one.advice).nextStep : '';
   const groups = Map.groupBy(all, (one) =>
@@ -380,8 +383,8 @@ function findingOf(facts: IndexedFacts, one: NamedCause & ReportedCause, explain
 }
 
 /**
- * A client that does not read its responses looks like a short burst of load, until its buffers are full.
- * Full buffers replace the burst that filled them. They explain only an effect that the burst would have explained.
+ * Merges a burst of load into the finding of full buffers that followed it: a client that does not read its responses
+ * looks like a burst until its buffers are full. The merged finding explains only what the burst would have explained.
  */
 function withBurstsFolded(all: readonly NamedCause[], effect: Period | null): NamedCause[] {
   const holders = all.filter(({ details }) => details?.demand?.resource === 'bufferedBytes');

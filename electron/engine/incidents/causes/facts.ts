@@ -54,7 +54,10 @@ export interface IndexedFacts extends Omit<IncidentFacts, 'nodes'>, TimeFormatte
 
 /** The time before the period provides the baseline. */
 export const BASELINE_PERIOD_MS = 5 * 60_000;
-/** A snapshot is recorded at its end, and a short period may contain too little of a problem to recognise it. */
+/**
+ * How far to read past the period's end. Snapshots are recorded when they finish, and a short period may show too
+ * little of a problem.
+ */
 export const TRAILING_MARGIN_MS = 30_000;
 /** A running node's last sample is younger than this. */
 const RECENT_MS = 2500;
@@ -231,8 +234,8 @@ export function repeatedEpisodes({ nodes }: IndexedFacts, figure: ValueGetter<Ti
 type AlarmPeriod = Alarm & Period;
 
 /**
- * When a node's alarms were active, from its events and from what it reports now. `read`: what was read of the record.
- * An alarm ends with the run that raised it.
+ * When a node's alarms were active, according to its events and its current report. `read`: the period that was read
+ * from the record. An alarm ends with the run that raised it.
  */
 function alarmPeriodsOf(node: NodeRecording, absences: readonly NodeAbsence[], read: Period): AlarmPeriod[] {
   const spans: (Alarm & { fromUnixMs: number; toUnixMs: number })[] = [];
@@ -257,7 +260,8 @@ function alarmPeriodsOf(node: NodeRecording, absences: readonly NodeAbsence[], r
   }
   const last = node.samples.at(-1);
   const isWritten = last !== undefined && node.readAtUnixMs - last.atUnixMs < RECORD_LAG_MS;
-  // The record lacks an alarm if it cannot be written any more, or if an earlier release raised it long ago.
+  // Add current alarms only if the record may lack them: it is no longer written, or an earlier release raised them long
+  // ago.
   if (node.readAtUnixMs > read.toUnixMs || (isWritten && last.okCalls !== null)) return spans;
   const fromUnixMs = isWritten || last === undefined ? startOfRun(node.readAtUnixMs) : last.atUnixMs;
   const unrecorded = (node.present?.alarms ?? []).filter(

@@ -38,7 +38,7 @@ import { durationText } from './words.ts';
 const LOOKBACK_MS = 10_000;
 /** TCP retransmits a lost segment after 200 ms at the earliest. */
 const RESEND_MS = 150;
-/** A lossy link can stall for a second or two. Only longer silences count as cuts if they follow each other. */
+/** A lossy link can stall for a second or two, so consecutive silences count as separate cuts only from this length on. */
 const OWN_CUT_MS = 3000;
 /** A link is stuck if one silence takes this share of its episode. */
 const STUCK_RATIO = 2 / 3;
@@ -83,7 +83,7 @@ export function badEpisodes(
       const isTelling = pauseMs < Math.max(LONG_PAUSE_MS, (report.silentMs ?? 0) / 3);
       return isTelling && isBad(report, pauseMs) ? { ...report, pauseMs } : [];
     });
-  // The newest report may end after the sender's record. It cannot begin an episode, but shows that one has not ended.
+  // The newest report may end after the sender's record does. Such a report can extend an episode, but cannot begin one.
   const endUnixMs = sender.samples.at(-1)?.toUnixMs ?? 0;
   const newest = reports.findLast(({ fromUnixMs }) => fromUnixMs < endUnixMs);
   const last = readings.at(-1);
@@ -141,8 +141,8 @@ export function linkRefusalsOf(
 }
 
 /**
- * Whether the links had more to carry than they could: round trips climbed, and stayed long. A full queue also drops
- * packets and stalls handshakes. But with a wrong MTU or random loss, what passes at all is often as fast as ever.
+ * Whether the links were congested: round trips climbed and stayed long. Like a wrong MTU or random loss, a full queue
+ * drops packets and stalls handshakes. But with those two, the packets that do arrive are often as fast as usual.
  */
 function isCongested(group: Episode<LinkEpisode>): boolean {
   const trips = group.parts.map(({ sender, receiver }) =>
@@ -161,8 +161,8 @@ function isCongested(group: Episode<LinkEpisode>): boolean {
 }
 
 /**
- * Periods with missing heartbeats that no refusal, name or congestion explains, each with all links that were affected.
- * `cut`: the links that carried nothing. `stuck`: what shows that only large packets were lost.
+ * Periods with missing heartbeats that no refusal, name problem or congestion explains, each with all affected links.
+ * `cut`: the links that carried nothing. `stuck`: evidence that only large packets were lost.
  */
 export function linkInterruptions(facts: IndexedFacts) {
   const found = knownInterruptions.get(facts) ?? findInterruptions(facts);

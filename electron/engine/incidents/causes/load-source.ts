@@ -62,7 +62,7 @@ export function sourceOfRise(
   by: (row: ApiUsage) => number,
   minRiseRatio = MIN_RISE_RATIO,
 ): LoadSource | null {
-  // The last list before a load may already contain it.
+  // End the baseline one window early, because the last traffic list before the load may already include some of it.
   const before = withUnlistedClients(
     trafficInPeriod(nodes, periodEndingAt(period.fromUnixMs - TRAFFIC_WINDOW_MS, BASELINE_MS)),
   );
@@ -160,7 +160,7 @@ export function causeDetailsOf(facts: IndexedFacts, found: DetectedCause): Detec
 export function clientDemandOf(source: LoadSource | null, period: Period, fix: ClientDemand['fix']): ClientDemand {
   if (source === null) return { resource: 'requests', fix };
   const servedRate = (total(source.rows, ({ calls }) => calls.ok ?? 0) * 1000) / periodMs(period);
-  // A few costly requests are ended only by a block.
+  // If the client sends only a few costly requests, a rate limit does not help, so advise blocking it (rate 0).
   const rate =
     requestRate(source, period) < 5 ? 0 : Math.min(MAX_ADVISED_RATE, Math.max(1, Math.round(servedRate / 10)));
   return { resource: 'requests', client: source.name, isConsole: source.rows.some(isConsoleClient), rate, fix };

@@ -13,7 +13,7 @@ import { TRAILING_MARGIN_MS, type IndexedFacts, type TimedSample, samplesIn } fr
 import { SAMPLE_SKEW_MS } from './sentence.ts';
 import { metricSignals } from './signals.ts';
 
-/** Clients that start together cause a shorter burst. */
+/** Load must last this long to count. Clients that merely start together cause a shorter burst. */
 const LASTING_MS = 8000;
 const NOTICEABLE_MS = 1000;
 

@@ -43,7 +43,7 @@ import { timesText } from './words.ts';
 /** A refused client that sends fewer requests per second may be the victim of another. */
 const FLOOD_RATE = 50;
 const COMMON = { refusals: 8, ms: 8000 };
-/** If clients were served in a smaller share of the time, all of them were refused. */
+/** If a node served clients in at most this share of its samples, it counts as having refused all clients. */
 const SERVED_RATIO = 0.25;
 
 const isHandshake = (kind: RefusalKind): kind is HandshakeRefusal => kind in handshakeRefusals;
@@ -111,7 +111,7 @@ function findRefusals(facts: IndexedFacts, kind: RefusalKind, refusal: RefusalDe
   });
 }
 
-/** The application that was refused most, if its own requests account for that. */
+/** The application that was refused most, if its own flood of requests caused the refusals. */
 function refusedFlooder({ nodes }: IndexedFacts, period: Period, outcome: CallOutcome): LoadSource | null {
   const { clients, methods } = withUnlistedClients(trafficInPeriod(nodes, period));
   const refused = ({ calls }: Client) => calls[outcome] ?? 0;

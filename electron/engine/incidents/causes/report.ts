@@ -52,7 +52,7 @@ export function incidentReportOf(facts: IndexedFacts, findings: Findings): Incid
   const deleted = deletions.map(
     (one) => ({ kind: 'cause', atUnixMs: one.atUnixMs, text: describeDeletion(one) }) as const,
   );
-  // An incident is shown with its duration, so only an effect of another length needs that figure.
+  // An incident already shows its duration, so report the effect's duration only if it differs.
   const hasOwnDuration =
     !findings.incident || (effect !== null && periodMs(impactOf(effect)) !== periodMs(findings.incident));
   const [largest] = deletions;
@@ -188,7 +188,7 @@ function describeExcess(effect: Period, incident: Period): string {
   return sides.length > 0 ? `including ${sides.join(' and ')} the incident` : '';
 }
 
-/** Samples at the edges also hold what went well before and after. They count only in a period too short for others. */
+/** Omits the samples at the period's edges, which include healthy time, unless the period is too short to have others. */
 function samplesWithin({ nodes }: IndexedFacts, period: Period): TimedSample[] {
   const touching = samplesIn({ nodes }, period);
   const inside = touching.filter((sample) => periodContains(widenPeriod(period, -EDGE_MS), sample));

@@ -1,4 +1,4 @@
-/** Puts an effect and its causes into one sentence, which says each time once. */
+/** Puts an effect and its causes into one sentence, without repeating any timestamp. */
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { Period } from '../../../contract/period.ts';
 import type { DetectedCause } from './cause.ts';

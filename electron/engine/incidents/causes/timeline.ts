@@ -53,7 +53,7 @@ export function timelineOf(facts: IndexedFacts, course: IncidentCourse, otherLin
   const reasons = mergeSimultaneous(all).slice(0, MAX_REASONS);
   const [main = period] = reasons;
   const [whole = period] = episodesOf([period, main, ...repeats], Number.POSITIVE_INFINITY);
-  // A sample is dated by its beginning, which may be just before the cause.
+  // Do not list a line before its cause. A sample is dated by its start, which may be just before the cause.
   const afterCause = (one: Line) => {
     const near = reasons.map(({ fromUnixMs }) => fromUnixMs).filter((at) => at - one.atUnixMs <= SAMPLE_SKEW_MS);
     return { ...one, atUnixMs: Math.max(one.atUnixMs, ...near) };
@@ -63,7 +63,7 @@ export function timelineOf(facts: IndexedFacts, course: IncidentCourse, otherLin
     (act) => act.kind === 'clientLimit' && periodsOverlap(act, widenPeriod(whole, AFTERMATH_MS)),
   );
   const elections = leaderChanges(facts, whole);
-  // A new leader is dated by the end of a sample, which may be just after the recovery that it brought.
+  // Do not list a recovery before the election that brought it. An election is dated by a sample's end, which may be later.
   const afterElection = (one: Line) => {
     const near = elections.map(({ atUnixMs }) => atUnixMs + 1).filter((at) => at - one.atUnixMs <= SAMPLE_SKEW_MS);
     return { ...one, atUnixMs: Math.max(one.atUnixMs, ...near) };

@@ -9,7 +9,7 @@ const HALF_DAY_MS = 12 * 3_600_000;
 const TENTHS_MS = 950;
 /** From this length on, tenths of a second would overstate the precision of samples. */
 const WHOLE_SECONDS_MS = 9500;
-/** A sample ends this long before or after the edge of what was read. */
+/** A period within this distance of the start or end of the data that was read counts as reaching that edge. */
 const EDGE_MS = 1100;
 
 export const durationText = (ms: number | null) => (ms === null ? 'an unknown time' : formatDuration(ms));

@@ -28,7 +28,7 @@ export function readPeriodActivity(parts: IncidentParts, period: ClusterPeriod):
   const overlaps = (from: number, to: number) => from <= toUnixMs && to >= fromUnixMs;
   const hostIds = members.map(({ hostId }) => hostId);
   const events = store.listEventsIn(period, hostIds, MAX_ACTIVITY_ITEMS + 1);
-  // The audit knows clusters and hosts by name, and earlier ones may have had these names.
+  // The audit log identifies clusters and hosts by name, so skip older entries, which may be about others of the same name.
   const { createdAtUnixMs } = store.cluster(clusterId);
   const actions = audit
     .list({ limit: MAX_SEARCHED_ACTIONS })

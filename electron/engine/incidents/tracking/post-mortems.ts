@@ -47,11 +47,14 @@ const basisSchema = z.object({
 type Basis = z.infer<typeof basisSchema>;
 const withoutHistorySchema = postMortemSchema.pick({ explanation: true });
 
-/** A host that answers without its record is asked again this often. */
+/** The retry interval for a host that answers, but does not return its flight record. */
 const RETRY_MS = 300_000;
 /** Two readings of one record differ at their edges. */
 const SAME_SAMPLES_RATIO = 0.8;
-/** A command that has found incidents stays this long to store them. The next engine stores the rest. */
+/**
+ * A command that has found incidents delays its exit by up to this long to store their post-mortems. The next engine
+ * stores the rest.
+ */
 const CLOSING_MS = 1500;
 
 export interface PostMortemParts extends Pick<IncidentParts, 'store' | 'clock' | 'log'> {
@@ -89,7 +92,7 @@ export class PostMortems {
     return found && { ...found, explanation: withLocalTimes(found.explanation, timeZone) };
   }
 
-  /** Explains any period. Stored post-mortems answer for the incidents that `facts` no longer explain as well. */
+  /** Explains any period. Uses the stored post-mortem for each incident that `facts` no longer explain as well as it does. */
   explainPeriod(facts: IncidentFacts, timeZone?: string): IncidentExplanation {
     const analysis = analyzePeriod(facts, timeZone);
     const fresh = analysis.explanation;
@@ -222,7 +225,10 @@ function countSamples({ nodes }: IncidentFacts, incident: Period): Basis['sample
   );
 }
 
-/** Whether a record that a post-mortem rests on is gone or coarser. A part of an incident always has fewer samples. */
+/**
+ * Whether a record behind a post-mortem is gone or coarser. If `facts` cover only part of the incident, fewer samples
+ * are expected, so only a missing record counts.
+ */
 function lacksRecords(facts: IncidentFacts, basis: Basis): boolean {
   const samples = countSamples(facts, basis);
   return periodContains(facts, basis)

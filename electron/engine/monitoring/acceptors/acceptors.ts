@@ -39,7 +39,7 @@ export interface AcceptorsParts {
 export async function fetchSlotRows(parts: AcceptorsParts, { clusterId, ...window }: SlotQuery): Promise<SlotRows> {
   const answers = await askAll(parts, clusterId, window);
   const acceptors = answers.map(({ acceptor }) => acceptor);
-  // Members that are behind have already returned everything they hold of these slots.
+  // No second request is needed: members that are behind have already returned all that they hold of these slots.
   const fromSlot = window.fromSlot ?? Math.max(1, newestSlot(parts, acceptors) - window.count + 1);
   const rows = slotRows({ fromSlot, upToSlot: fromSlot + window.count - 1 }, answers);
   return { atUnixMs: parts.clock(), acceptors, rows };
@@ -182,8 +182,8 @@ async function closeIn(howFar: HowFar, slot: number, whole: Period): Promise<Dec
     const before = rows.findLast(({ decidedUpTo }, index) => (at < 0 || index < at) && decidedUpTo >= 0);
     if (reached === undefined && before === undefined) return found;
     const next = (reached && rows[at + 1]?.atUnixMs) ?? period.toUnixMs;
-    // A row that combines several samples has their highest value, which may be from any time before the next row. If
-    // no row has the slot, it was decided after the last one.
+    // A combined row holds the highest value of its samples, which may date from any time before the next row. If no row
+    // has reached the slot, the slot was decided after the last row.
     const byUnixMs = reached === undefined || next - reached.atUnixMs > SAMPLE_MS ? next : reached.atUnixMs;
     found = { afterUnixMs: before?.atUnixMs ?? null, byUnixMs };
     const closer = { fromUnixMs: (before ?? rows[at - 1])?.atUnixMs ?? period.fromUnixMs, toUnixMs: byUnixMs };

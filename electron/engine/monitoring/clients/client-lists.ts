@@ -80,7 +80,10 @@ export async function clientTraffic(
   };
 }
 
-/** The last minute is kept in memory, so a client that has crashed a node can be missing from it. */
+/**
+ * Notes the nodes that started within the last minute. A node keeps that minute in memory, so its list may lack a
+ * client that crashed it.
+ */
 function recentStarts(counted: readonly Counted[], reportedMs: number): string[] {
   return counted.flatMap(({ name, traffic }) =>
     (traffic ?? [])

@@ -23,9 +23,10 @@ const clock = new ShellFragment(
 );
 
 /**
- * Arguments: the folder, and how long to hold (0: only undo). The command may fill the disk or delete the folder, so the
- * undo depends on no write. A command that still runs is ended first, or it could act after its undo. What a finished
- * command has left in the background stays for the undo to find. The group's leader waits, so that its id is not reused.
+ * Arguments: the folder, and how long to hold the fault (0: only undo). The command may fill the disk or delete the
+ * folder, so the undo must not depend on any write. A running command is killed first, or it could act after the undo.
+ * A finished command's background processes are left for the undo. The process group's leader waits, so that its id is
+ * not reused.
  */
 const HOLDER = sh`dir=$1 ttl=$2 isTold=
 trap isTold=yes TERM HUP INT

@@ -1,4 +1,7 @@
-/** The state of an operator's command, from its host's answer. Unlike a lease, it never ends because time has passed. */
+/**
+ * Derives the state of an operator's command from its host's answer. Unlike a lease, a command never counts as ended
+ * just because time has passed.
+ */
 import type { Failure, FaultView } from '../../../contract/model.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { type CommandLease, FAULTS_FOLDER, type HostCommandFault, describeCommandExit } from './command-holder.ts';

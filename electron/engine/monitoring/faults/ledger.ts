@@ -139,8 +139,8 @@ export class FaultLedger {
   }
 
   /**
-   * The operation on this fault has ended. From now on, only its nodes decide its state. `neverBit`: ends it as not
-   * injected.
+   * Call when the operation on this fault has ended. From then on, only the nodes' reports determine the fault's state.
+   * `neverBit`: marks the fault as not injected.
    */
   release(faultId: string, outcome: 'asObserved' | 'neverBit' = 'asObserved'): void {
     this.#busy.delete(faultId);
@@ -199,7 +199,7 @@ export class FaultLedger {
     if (!member) return;
     const members = this.#options.store.listMembers(member.clusterId);
     const nowUnixMs = this.#options.clock();
-    // A fault that seemed to have ended keeps its beginning.
+    // If a fault that seemed to have ended is found again, keep its original start time.
     const beganAtUnixMs = this.get(active.faultId)?.injectedAtUnixMs ?? nowUnixMs;
     this.#put(
       newFault({

@@ -25,7 +25,7 @@ import { recordProbeOutages } from './broken-paths.ts';
 
 const WATCHED = 'watchedPorts';
 const POLL_MS = 500;
-/** `settle` waits this long for a path that has never worked, and this long for one that has begun to fail. */
+/** `settle` waits `FIRST_PROBE_MS` for a path that has never worked, and `SETTLE_MS` for a path that has begun to fail. */
 const FIRST_PROBE_MS = 300;
 const SETTLE_MS = 8000;
 const SETTLE_STEP_MS = 10;
@@ -110,7 +110,7 @@ export class PortProbes {
     }
   }
 
-  /** While a host does not report, the console's own network may be at fault, so a failure there says nothing. */
+  /** Ignores failed probes of a host that is not reporting, because the console's own network may be at fault. */
   #targetOf(member: StoredMember, prober: Prober): ProbeTarget {
     const seen = this.#parts.observations.node(member.nodeId);
     const isFresh = seen !== null && this.#parts.clock() - seen.observedAtUnixMs <= MAX_OBSERVATION_AGE_MS;

@@ -121,7 +121,7 @@ export async function pageOfHostJournal(connection: HostConnection, request: Log
   const words = journalctlArguments(request);
   const { stdout, stderr } = await ask(words).catch((error: unknown) => {
     if (!(error instanceof SshError) || error.kind !== 'outputTooLarge') throw error;
-    // The output is too long. Without `--all`, long lines are left out instead of everything.
+    // The output is too long. Retry without `--all`, which loses only the long lines instead of the whole page.
     return ask(words.filter((word) => word !== '--all'));
   });
   const [skipped, ...texts] = stdout.split('\n');

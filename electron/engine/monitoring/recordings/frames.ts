@@ -62,7 +62,8 @@ export function* metricFramesOf(
     for (const { node, sample } of seen) frame.put(node.nodeId, nodeFigures(sample));
     for (const [hostId, recorded] of new Map(seen.map(({ node, sample }) => [node.hostId, sample])))
       frame.put(hostId, readSample(hostMetricSources, 'recorded', recorded));
-    // Busy nodes occasionally miss a sample, and the only node that has a sample may be a partitioned node.
+    // Do not report a brief gap as an outage: busy nodes sometimes miss a sample, and the only sample may be a partitioned
+    // node's.
     const isBlip = !isMajority(seen.length, voters.length) && atUnixMs - ledAtUnixMs <= BLIP_MS;
     const figures = clusterFigures(seen, voters, isWhole && !isBlip);
     if (figures.leader) ledAtUnixMs = atUnixMs;

@@ -37,7 +37,7 @@ const backlogSchema = z.record(z.string(), z.array(recordedPeriodSchema));
 const ALL_TIME = { fromUnixMs: 0, toUnixMs: Infinity };
 /** The timeline needs samples only to date the ends of runs precisely. They are not read for a longer gap. */
 const MAX_SAMPLED_GAP_MS = HOUR_MS / 4;
-/** Time for the cluster's other hosts to connect, and for the record to reach the console's first observed second. */
+/** Time for the cluster's other hosts to connect, and for the flight record to catch up with the console's first sample. */
 const SETTLE_MS = 3000;
 /** A longer time between two samples of a host is a gap. */
 const GAP_MS = 5000;
@@ -236,7 +236,10 @@ export class HistoryGapFiller {
     return true;
   }
 
-  /** false: nothing is left that can be filled now. Without a usable file, `period` shrinks instead of the backlog. */
+  /**
+   * Fills the newest chunk of the backlog. false: nothing more can be filled now. If the history file is unusable,
+   * progress is tracked by shrinking `period` instead of the backlog.
+   */
   async #fillNewest(
     clusterId: string,
     period: { fromUnixMs: number; toUnixMs: number },

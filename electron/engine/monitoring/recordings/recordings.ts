@@ -20,11 +20,11 @@ const RECHECK_MS = 50;
 const MAX_PAGES = 400;
 /** The hosts combine the samples of a longer period, except around problems. */
 const MAX_UNCOMBINED_MS = 1.25 * HOUR_MS;
-/** In such a period, the nodes together deliver about this many samples around problems. Later samples are combined too. */
+/** For a longer period, about this many uncombined samples are read from all nodes together. Any further samples are combined. */
 const MAX_DETAILED_SAMPLES = 18_000;
 /** The recorder syncs its files this often. */
 const UNSYNCED_MS = 10_000;
-/** No host restarts faster. */
+/** The shortest time in which a host can reboot. */
 const MIN_RESTART_MS = 1000;
 
 export interface RecordingsRequest extends RecordingRequest {
@@ -125,8 +125,8 @@ interface Report {
 }
 
 /**
- * A run may outlast its record: a power cut loses the last seconds, and a failed disk takes no lines. The time in
- * between is unknown, and must not count as an outage. So a run ends when a peer last heard it.
+ * Moves the end of each run to when a peer last heard the node. A run may outlast its record, because a power cut loses
+ * the last seconds and a failed disk accepts no writes, and that unrecorded time must not count as an outage.
  * `sinceUnixMs`: where the recordings begin. Each `agoMs` of the result counts from the end of its run.
  */
 export function withCorrectedEndTimes(nodes: readonly NodeRecording[], sinceUnixMs: number): NodeRecording[] {
@@ -144,7 +144,7 @@ export function withCorrectedEndTimes(nodes: readonly NodeRecording[], sinceUnix
         (report) =>
           report.heardUnixMs === null && report.atUnixMs >= heardUnixMs && report.atUnixMs <= heardUnixMs + UNSYNCED_MS,
       );
-      // If its peers went down with it, nobody knows how much of the record is lost.
+      // If the peers went down together with the node, nobody knows how much of its record is lost.
       const isInDoubt = end.way === 'hostRestarted' && !isWitnessed && lastLineUnixMs >= sinceUnixMs;
       const latestUnixMs = Math.min(lastLineUnixMs + UNSYNCED_MS, atUnixMs - MIN_RESTART_MS);
       return { ...end, agoMs: atUnixMs - Math.max(heardUnixMs, isInDoubt ? latestUnixMs : 0) };

@@ -58,7 +58,7 @@ export function ignoresSomeDuties(
   { sample }: Pick<MemberStatus, 'sample'>,
 ): boolean {
   if (sample === null || sample.knowsProxy) return false;
-  // Discord and Google Chat refuse the earlier body, which shows as a failure. Teams drops it silently.
+  // Discord and Google Chat reject the body that earlier releases send, which shows as a failure. Teams drops it silently.
   const isIgnored = (one: Receiver) =>
     one.kind !== 'mail' &&
     (one.bearer ??

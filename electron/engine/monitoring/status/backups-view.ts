@@ -53,7 +53,7 @@ function lastBackupOf({ members }: ClusterStatus): Pick<BackupsView, 'lastAtUnix
   return { lastAtUnixMs, trouble, ...(warning && { warning }) };
 }
 
-/** A node with earlier duties may report on another destination or other keys. */
+/** Skips nodes with outdated duties, which may report on another destination or other keys. */
 function verificationsOf({ cluster, members }: ClusterStatus) {
   return members
     .filter(({ sample }) => (sample?.dutiesRevision ?? 0) >= (cluster.duties?.revision ?? 0))

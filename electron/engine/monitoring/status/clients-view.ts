@@ -24,9 +24,9 @@ export function clientsViewOf(status: ClusterStatus): ClientsView {
 }
 
 /**
- * For the history: a position in `clientStates`. Without a quorum, clients are not served either. null: unknown.
- * Each change of members starts a new ballot, and samples from both sides of it do not agree on a leader. So among
- * connected voters, a missing leader counts only if it was also missing a second earlier.
+ * The client state for the history, as an index into `clientStates`. null: unknown. Without a quorum, it is `stopped`.
+ * Each membership change starts a new ballot, and samples from before and after it disagree on the leader. So if a
+ * quorum is connected, a missing leader counts only if it was also missing a second earlier.
  */
 export function clientStateMetric(status: ClusterStatus, wasJustLed = false): number | null {
   const { quorum, clients, nodes, voters } = healthVerdictOf(status).situation;
@@ -46,7 +46,7 @@ export function hasClientFault({ nodeId }: MemberStatus, { faults }: ClusterStat
   );
 }
 
-/** Whether probes fail only at nodes that hold a fault of clients. */
+/** Whether the probes fail only at nodes with an injected fault that affects clients. */
 export function isInjectedFailure(
   { kind, seenBy, memberSlots }: ClientsView['findings'][number],
   status: ClusterStatus,

@@ -46,7 +46,7 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
   };
 }
 
-/** The headline's effect, its cause, and the lack of a spare node. Without those, the findings that the details list. */
+/** The keys of the headline's effect, its cause and any lost fault tolerance. If there are none, the keys of all findings. */
 export function symptomKeysOf(status: ClusterStatus): string[] {
   const verdict = healthVerdictOf(status);
   const { findings, level } = verdict;

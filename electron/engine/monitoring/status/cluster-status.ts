@@ -56,7 +56,7 @@ export function clusterStatusOf(all: ObservedCluster): ClusterStatus {
   const cut = new CutLinks(possiblyActiveFaults(observed.faults).flatMap((fault) => fault.links));
   return {
     ...observed,
-    // Probes with files that the nodes refuse say nothing about other clients.
+    // If the nodes reject this console's certificates, its probes say nothing about other clients.
     ...(memberWithNewerCa(members, observed.keys) && { consoleProbes: [] }),
     members,
     configId: configuration?.configId ?? 0,
@@ -111,8 +111,8 @@ function slotOf(member: MemberStatus): number {
 }
 
 /**
- * What a change may rely on: true if a quorum works with the leader by its nodes' own reports. null: it depends on
- * voters that do not report. The judge also weighs what their peers say.
+ * True if a quorum works with the leader, according to those nodes' own reports. null: it depends on voters that do not
+ * report. Changes rely on this strict test, whereas the health verdict also weighs the peers' reports.
  */
 export function isServing({ leader, working, members, voters, quorumSize }: ClusterStatus): boolean | null {
   const following = leader === null ? 0 : working.length;

@@ -5,7 +5,7 @@ import { type ClusterStatus, isServing } from './cluster-status.ts';
 import type { MemberStatus } from './member-status.ts';
 import { unfinishedGeneration } from './unfinished-order.ts';
 
-/** True for a voter that was installed, and whose host reports without it. */
+/** True for a voter that was installed, but that its host no longer lists in its reports. */
 export function isMissingVoter({ cluster, hosts, vouchedFor }: ClusterStatus, member: MemberStatus): boolean {
   const { fresh, standing, memberSlot, hostId, nodeId } = member;
   const { lifecycle, wasProvisioned, beginnings } = cluster;

@@ -39,7 +39,8 @@ export function memberStatus(member: DesiredMember, observed: ObservedCluster, s
   const faults = faultsHeldBy(member.nodeId, observed);
   const disabledBy = faults.filter(({ disables }) => disables !== undefined);
   const pause = faults.find(({ pausesNodes }) => pausesNodes) ?? null;
-  // The last sample may be older than a pause that the host has confirmed. A later sample ends the fault in the ledger.
+  // Trust a pause that the host has confirmed, because the last sample may predate it. A later sample ends the fault in the
+  // ledger.
   const isConfirmed = pause?.nodes.some(({ nodeId, state }) => nodeId === member.nodeId && state === 'active');
   const pausedBy = heard === null || isConfirmed ? pause : null;
   const said = pausedBy === null ? heard : null;

@@ -156,7 +156,8 @@ export function adviceWhileDown(
     (exit && afterExit[exit]?.(names, status)) ??
     (exit && LASTING_EXITS.has(exit) ? fromCatalog(causeOfExit({ exitReason: exit }), names) : null);
   if (exit !== 'dataRefused' && exit !== 'superseded' && ofExit !== null) return ofExit;
-  // Resuming gives the node its data, and abandoning removes its fence.
+  // An unfinished restore or recovery takes precedence: resuming it gives the node its data, and abandoning it removes the
+  // fence.
   const isAbandoned = unfinishedReseed(status.cluster)?.stage === 'abandoned' && exit === 'superseded';
   return (isAbandoned ? describeUnfinishedReseed : unfinishedGeneration)(status.cluster) ?? ofExit;
 }

@@ -12,7 +12,7 @@ import {
 import { isSilentMember, isSilentPeer, type MemberStatus, isVotingMember } from './member-status.ts';
 import { isBlockingFailure, type ObservedCluster } from './observed-cluster.ts';
 
-/** A node that was killed this often is not just starting. */
+/** After this many restarts, a restarting node counts as exited instead of starting. */
 const LOOP_RESTARTS = 3;
 
 export function nodeEvidenceOf(member: MemberStatus, observed: ObservedCluster): NodeEvidence {

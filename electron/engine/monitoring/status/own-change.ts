@@ -18,7 +18,7 @@ export function managedChangeOf(status: ClusterStatus): (ManagedChange & { reado
       advice: `Wait until “${running}” has finished.`,
     };
   const unfinished = unfinishedWorkOf(status);
-  // A former member is the result of a recovery that has finished.
+  // Skip former members, which result from a finished recovery and are not an unfinished change.
   const first = unfinished.find(({ kind, isHidden }) => kind !== 'former' && !isHidden);
   const state = unfinished.some(({ blocks }) => blocks) ? 'blocking' : 'interrupted';
   if (first) return { state, clause: first.clause, advice: first.advice };

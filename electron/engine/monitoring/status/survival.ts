@@ -13,7 +13,7 @@ export interface LabelledVoter extends Labelled {
   readonly works: boolean | null;
 }
 
-/** One entry for each key that a voter has. A voter without that key may be in any of its groups. */
+/** Returns one entry for each label key that any voter has. A voter without that label may belong to any of the key's groups. */
 export function domainToleranceOf<V extends LabelledVoter>(
   voters: readonly V[],
   isQuorum: (left: readonly V[]) => boolean = (left) => left.length >= majorityOf(voters.length),
@@ -66,7 +66,7 @@ export function labelledVoters({ members, hosts, working, vouchedFor }: ClusterS
     }));
 }
 
-/** `change`: the voters that an action leaves working, and the links that it leaves. Empty without a quorum. */
+/** `change`: the working voters and the cut links after an action. Returns an empty list if there is no quorum. */
 export function currentDomainTolerance(
   status: ClusterStatus,
   change?: { working: readonly number[]; cut: ClusterStatus['cut'] },

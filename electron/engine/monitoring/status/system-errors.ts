@@ -11,12 +11,12 @@ interface Names {
 }
 
 interface Words {
-  /** Follows "cannot" and "could not". */
+  /** The verb phrase that follows "cannot" or "could not" in a message. */
   readonly what: string;
   readonly mend: (names: Names, error: Partial<SystemError>) => string;
 }
 
-/** The error names only the first file that the node could not use. */
+/** Describes the node's whole data directory, because the error names only the first file that the node could not use. */
 function dataAround(path: string | undefined): string {
   if (path === undefined) return 'the whole data directory';
   const [directory] = /^.*\/n-[a-z0-9]{8}\/data(?=\/|$)/.exec(path) ?? [];
@@ -55,7 +55,7 @@ const words = {
 export const withSystemError = (text: string, { systemError }: ErrorDetails) =>
   systemError ? `${text} (${describeSystemError(systemError)})` : text;
 
-/** Follows the names of one or several nodes. */
+/** Returns the text that follows the names of one or several nodes. */
 export function describeNodeError(verb: 'cannot' | 'could not', erred: ErrorDetails): string | null {
   const kind = errorKindOf(erred);
   return kind && withSystemError(`${verb} ${words[kind].what}`, erred);

@@ -45,7 +45,7 @@ function leftByEarlierRelease({ lifecycle, wasProvisioned, generation, beginning
   return isCutOff && isEarlierRestore ? { ...found, stage: 'served' } : null;
 }
 
-/** Samples show that the current generation has served shortly before the store records it. */
+/** Whether samples show that the current generation has served. They show it shortly before the store records it. */
 export function isSeenToServe({ cluster, members }: ClusterStatus): boolean {
   return members.some(
     ({ sample }) => sample?.hasServed && (sample.generation ?? Infinity) >= (cluster.generation?.number ?? 1),

@@ -100,8 +100,8 @@ export function unfinishedWorkOf(status: ClusterStatus): UnfinishedWork[] {
 }
 
 /**
- * What one abandonment gives up: a destruction, restore or recovery alone, or else all the others together. Clients may
- * have new files already, so a replacement of certificates is never given up along with another change.
+ * The changes that one abandon command gives up: a destruction, restore or recovery on its own, or else all others
+ * together. A certificate rotation is only ever abandoned on its own, because clients may already have the new files.
  */
 export function workToAbandon(unfinished: readonly UnfinishedWork[]): UnfinishedWork[] {
   const of = (...kinds: UnfinishedWork['kind'][]) => unfinished.filter(({ kind }) => kinds.includes(kind));
@@ -201,7 +201,8 @@ function apply(status: ClusterStatus): UnfinishedWork[] {
     stored?.order?.kind === 'abandonChange'
       ? ['last change was abandoned', 'Apply the plan to make all hosts consistent again.']
       : ['last change did not finish', 'Apply the plan to continue.'];
-  // An apply would fail again on pending or partly installed changes, and it refuses a wiped host.
+  // Offer to abandon, because an apply would fail again on pending or partly installed changes. An apply also refuses a
+  // wiped host.
   const giveUp = lastApplied !== undefined || joiningOf(status).length > 0 ? [abandon(status)] : [];
   const missing = status.members.find((member) => isMissingVoter(status, member));
   const next = missing
@@ -334,7 +335,7 @@ function unfinishedMembers(status: ClusterStatus): UnfinishedWork[] {
         isHidden,
         nodeId: member.nodeId,
         ifAbandoned: `${member.name}, which does not vote, will be removed with its data.`,
-        // Abandoning a node that has become a voter unnoticed could lose the quorum permanently.
+        // If the node has become a voter without the console noticing, abandoning it could lose the quorum permanently.
         stays: isServing(status)
           ? []
           : ['A quorum is needed to determine whether the new node is already a voter.', ...nextStepsOf(status)],
@@ -359,7 +360,7 @@ function unfinishedMembers(status: ClusterStatus): UnfinishedWork[] {
   ];
 }
 
-/** Nodes are not former members for good while the recovery can be abandoned. */
+/** Advice on former members. While the recovery can still be abandoned, a node is not yet permanently a former member. */
 function formerMembers(status: ClusterStatus): Advice[] {
   const { cluster, leaving } = status;
   return leaving

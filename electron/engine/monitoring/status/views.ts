@@ -130,7 +130,8 @@ export function clusterView(observed: ObservedCluster): ClusterView {
   const survival = currentDomainTolerance(status);
   const leaderSite = leaderSiteOf(status);
   const unfinished = [
-    // A running change may finish what is open, but it cannot bring this console up to date.
+    // Hide unfinished work while a change runs, which may finish it, unless this console is behind, which no change can
+    // fix.
     ...(status.runningChange && !status.behind
       ? []
       : unfinishedWorkOf(status).flatMap(({ advice, isHidden }) => (isHidden ? [] : advice))),
@@ -281,10 +282,7 @@ function repairsOf(status: ClusterStatus) {
   return remediesOf(nextStepsOf(status)).remedies?.filter(({ kind }) => kind !== 'recoverCluster');
 }
 
-/**
- * The peers that a node hears.
- * Member slots, by its last sample.
- */
+/** The member slots of the peers that a node hears, according to its last sample. */
 function peersHeardBy({ observation }: MemberStatus, { cluster }: ClusterStatus): number[] {
   const limitMs = Math.max(HEARD_WITHIN_MS, cluster.electionTimeoutMs);
   const peers = observation?.sample?.peers ?? [];
@@ -294,8 +292,8 @@ function peersHeardBy({ observation }: MemberStatus, { cluster }: ClusterStatus)
 }
 
 /**
- * Where a node stands in the log, by the leader's sample: hosts are sampled at different times, so their own slots cannot
- * be compared. Only a new leader that still catches up is behind a follower.
+ * A node's log position according to the leader's sample. The nodes' own slots cannot be compared, because hosts are
+ * sampled at different times. The leader is behind a follower only while it is new and still catching up.
  */
 function logPositionOf({ sample, memberSlot }: MemberStatus, status: ClusterStatus): NodeView['position'] {
   if (sample === null) return undefined;

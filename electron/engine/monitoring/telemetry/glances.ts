@@ -7,7 +7,7 @@ import type { AgentPool } from '../../hosts/agents/agents.ts';
 import type { ObservationStore } from './observations.ts';
 
 const PAUSE_MS = 120;
-/** After this many polls the wait is a long one, for which the regular samples are frequent enough. */
+/** Stop polling after this many polls. For a wait that long, the regular samples are frequent enough. */
 const MAX_GLANCES = 16;
 
 interface GlanceParts {

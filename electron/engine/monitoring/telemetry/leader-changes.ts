@@ -150,8 +150,8 @@ export class LeaderChanges {
 const CLOCK_DOUBT_MS = 100;
 
 /**
- * The same member may lead with many ballots in a row, for example while members change. So its own report must have
- * the right ballot.
+ * Finds the end of the reign `before`. A member may lead under many ballots in a row, for example during membership
+ * changes, so its step-down report is matched by ballot.
  */
 function endOf(before: Reign | undefined, next: Reign, ends: readonly End[]): End | null {
   if (!before) return null;

@@ -10,7 +10,7 @@ import { RETENTION_SECONDS } from './store/tiers.ts';
 /** A document for each cluster. */
 const MEMBERSHIPS = 'memberships';
 const storedSchema = z.array(membershipPeriodSchema);
-/** A flight record that begins later than this was lost and begun again. */
+/** A flight record that begins more than this long after its node joined is not the node's first record, which was lost. */
 const MAX_INSTALL_MS = 10 * 60_000;
 const MAX_SEARCHED_EVENTS = 20_000;
 
@@ -42,7 +42,10 @@ export function saveMemberships(parts: Parts): void {
   for (const { clusterId } of parts.store.listClusters()) save(parts, clusterId, membershipsOf(parts, clusterId));
 }
 
-/** A node is stored before it is installed, or long after another console added it. Its flight record shows since when it ran. */
+/**
+ * Corrects join times from the flight records. A node is stored before it is installed, or long after another console
+ * added it.
+ */
 export function correctJoinTimes(
   parts: Parts,
   clusterId: string,
@@ -98,7 +101,8 @@ export function recordsOfPeriod(
     if (record) {
       const hasRun =
         joinedAtUnixMs <= period.fromUnixMs || (record.samples[0]?.atUnixMs ?? Infinity) <= period.toUnixMs;
-      // An unreadable record may be older than this console knows, unless its node is just being installed.
+      // Keep an unreadable record, because its node may have joined earlier than this console knows, unless it is being
+      // installed now.
       const isInstalling = running.some(
         (one) => one.clusterId === period.clusterId && one.startedAtUnixMs <= joinedAtUnixMs,
       );

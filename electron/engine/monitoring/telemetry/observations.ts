@@ -22,7 +22,7 @@ export interface StatusWait {
   readonly signal: AbortSignal;
   /** Asked after each observation. */
   readonly hasProgressed?: () => boolean;
-  /** See `Signs`. */
+  /** See `ProgressSigns`. */
   readonly isSlow?: () => boolean;
 }
 
@@ -104,7 +104,7 @@ export class ObservationStore {
     capturedAtUnixMs: number,
   ): Pick<NodeObservation, 'writesPerSecond' | 'clientRates'> {
     const before = this.#counters.get(nodeId) ?? null;
-    // The counters stay, so that the next rate covers this gap.
+    // Keep the previous counters, so that the next rate covers this gap.
     if (node === null) return { writesPerSecond: null };
     const life = `${node.pid}/${node.startedAtUnixMs}`;
     const now = { life, total: node.writesTotal, atUnixMs: capturedAtUnixMs, clients: node.clients };
@@ -206,7 +206,7 @@ export function diskWaitOf(before: DiskWait | null, sample: NodeSample, atUnixMs
   return { sample, sinceUnixMs, isHanging };
 }
 
-/** The count alone is not enough: the samples of another console reset it. */
+/** `fsyncLatency.count` alone is not enough, because another console's samples reset it. */
 function hasSynced(before: NodeSample, now: NodeSample): boolean {
   const added = now.queues.unsyncedRecords - before.queues.unsyncedRecords;
   return now.fsyncLatency.count > 0 || added < 0 || (added === 0 && now.acceptedUpTo > before.acceptedUpTo);

@@ -2,13 +2,13 @@
 import { SLOW_SYNC_MS } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import type { Latency } from '../../../../cluster-node/shared/contract/calls/sample.ts';
 
-/** One slow second says nothing about the next. */
+/** The disk counts as slow after this many slow samples in a row. A single slow second does not predict the next. */
 const SLOW_SAMPLES = 3;
 /** After this many samples without a sync, the speed of the disk is unknown. */
 const IDLE_SAMPLES = 15;
 
 export interface SlowSyncs {
-  /** Slow samples in a row, without those in which no sync ended. */
+  /** The number of consecutive slow samples, ignoring samples in which no sync completed. */
   readonly samples: number;
   readonly idleSamples: number;
   /** The last median. */

@@ -14,7 +14,7 @@ interface AuditLogSharingParts {
   readonly logs: ClusterAuditLogs;
   readonly clock: () => number;
   readonly entryOf: (operationId: string) => AuditEntry | null;
-  /** The entry of the stop of a node that began at this time. */
+  /** The audit entry of the node stop that began at this time. */
   readonly stopAt: (atUnixMs: number) => AuditEntry | null;
 }
 
@@ -57,7 +57,7 @@ export class AuditLogSharing {
     const operations = store.listOperations(MAX_IMPORTED).reverse();
     for (const operation of operations.filter(({ operationId }) => !known.has(operationId)))
       this.#share({ operation, hasBegun: false, activeUntilUnixMs: operation.endedAtUnixMs ?? 0 });
-    // A stop outlasts its operation, of which the store keeps only the newest.
+    // A node can stay stopped after its stop operation is gone, because the store keeps only the newest operations.
     for (const [nodeId, atUnixMs] of Object.entries(stopped)) {
       const member = store.getMember(nodeId);
       if (member === null || logs.stops(member.clusterId).has(nodeId)) continue;

@@ -9,7 +9,7 @@ import { loadX509 } from './certificates.ts';
 import { derChildren, DER_TAG, parseDerValues } from './der.ts';
 
 const BLOCK = /-----BEGIN ([A-Z0-9 #]+)-----([\s\S]*?)-----END \1-----/g;
-/** How a PKCS #12 file goes on after its length: version 3, then a sequence. */
+/** The bytes that follow the length in a PKCS #12 file: version 3, then a sequence. */
 const PKCS12 = Buffer.from('02010330', 'hex');
 
 interface Block {
@@ -91,7 +91,7 @@ function keyIn({ label, text, der }: Block, passphrase: string | null): KeyObjec
     const as = (type: 'pkcs8' | 'pkcs1' | 'sec1') =>
       tryOrNull(() => createPrivateKey({ key: der, format: 'der', type, ...secret }));
     const found = as('pkcs8') ?? as('pkcs1') ?? as('sec1');
-    // An encrypted key in PKCS #8 is an algorithm and its bytes.
+    // Recognise an encrypted PKCS #8 key by its structure: an algorithm identifier followed by an octet string.
     const tags = tryOrNull(() => derChildren(parseDerValues(der)[0]).map(({ tag }) => tag));
     if (found === null && tags?.join() === [DER_TAG.sequence, DER_TAG.octets].join()) throw locked(passphrase);
     return found;

@@ -30,7 +30,7 @@ export interface KeyPair {
   readonly key: string;
 }
 
-/** Loaded at the first use: it takes a tenth of a command's start, and few commands issue certificates. */
+/** Loads the X.509 library lazily. It accounts for a tenth of a command's startup time, and few commands issue certificates. */
 export async function loadX509() {
   return (await import('./x509.ts')).x509;
 }
@@ -101,7 +101,7 @@ export async function issueCertificate(authority: KeyPair, leaf: LeafRequest, no
   const { algorithm, keys: signer } = await signingKeysOf(createPrivateKey(authority.key));
   const { notBefore, notAfter } = leafValidity(nowUnixMs);
   const keyId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
-  // Name constraints may demand the company's part of the subject.
+  // Copy the company's fields from the issuer's subject, because name constraints may require them.
   const company = issuer.subjectName.toJSON().filter((part) => Object.keys(part).every(isOfCompany));
   const certificate = await x509.X509CertificateGenerator.create({
     serialNumber: serialNumber(),

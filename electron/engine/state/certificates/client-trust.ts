@@ -17,7 +17,7 @@ import { certificateExpiry, certificateFingerprint } from './validity.ts';
 export type ClientTrust = NonNullable<StoredCluster['trust']>;
 export const EMPTY_TRUST: ClientTrust = { clientCas: [], revoked: [] };
 
-/** A number of this many hex digits is random, so it needs no issuer to be unique. */
+/** A serial number with this many hex digits is random, so it identifies a certificate even without its issuer. */
 const RANDOM_SERIAL_DIGITS = 15;
 
 export interface TrustPlan {

@@ -77,14 +77,14 @@ export class ClusterIssuers {
     await writeDurably(join(this.#parts.dir, ISSUER_FILE), JSON.stringify({ chain, key: issuer.key }));
   }
 
-  /** The company's roots that go with these folders. `isOwnToo`: one of them has no intermediate. */
+  /** The root certificates of the intermediates in these folders. `isOwnToo`: at least one folder has no intermediate. */
   async rootsOf(folders: readonly string[]): Promise<{ roots: string[]; isOwnToo: boolean }> {
     const issuers = await Promise.all(folders.map((folder) => this.of(folder)));
     const roots = issuers.flatMap((issuer) => (issuer === null ? [] : rootOf(issuer)));
     return { roots: [...new Set(roots)], isOwnToo: issuers.includes(null) };
   }
 
-  /** The file with which clients verify the nodes. Once it was `roots.crt`, it stays that. */
+  /** The file with which clients verify the nodes. Once `roots.crt` exists, it is always used instead of `ca.pem`. */
   get fileForClients(): string {
     const roots = join(this.#parts.dir, ROOTS_FILE);
     return existsSync(roots) ? roots : join(this.#parts.dir, `${CA_PAIR_NAME}.pem`);

@@ -211,7 +211,7 @@ export class ClusterKeys {
     await this.keepKey(await createAuthority(this.#clusterId, this.#clock()));
   }
 
-  /** From now on this authority signs. Its key is written first: without its certificate it counts as missing. */
+  /** Makes this CA the signer. Writes the key first, because a key without its certificate safely counts as missing. */
   async keepKey({ certificate, key }: KeyPair): Promise<void> {
     const trusted = new Set([...(await loadAuthorities([this.dir])), certificate]);
     await writeDurably(this.#file('ca.key'), key);
@@ -247,7 +247,10 @@ export class ClusterKeys {
     return { ca: this.issuers.fileForClients, cert: this.#file('operator.pem'), key: this.#file('operator.key') };
   }
 
-  /** An adopted cluster may lack the authority's key here. For a new cluster, it will be created. */
+  /**
+   * Throws if the cluster's CA exists but its key is not here, as after an adoption. A new cluster passes: its CA will
+   * be created.
+   */
   async refuseWithoutKey(cluster: string): Promise<void> {
     const { certificates, pair } = await this.authorityHere();
     if (pair === null && certificates.length > 0) throw noAuthorityKeyError(cluster);
@@ -314,7 +317,7 @@ export class ClusterKeys {
   async #standing(): Promise<ActiveKeyFolders> {
     const { dir, rotation } = this;
     const standing = activeKeyFolders(await rotation.current(), { dir, next: rotation.nextDir });
-    // The authority's certificate leaves `next/` during the last phase.
+    // In the last phase, the CA's certificate moves out of `next/`, so fall back to the main folder.
     return (await loadAuthorities(standing.trusted)).length > 0 ? standing : { ...standing, trusted: [dir] };
   }
 }

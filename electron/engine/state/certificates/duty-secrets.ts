@@ -38,7 +38,7 @@ export async function loadDuties(dir: string, { duties, name }: StoredCluster): 
   });
 }
 
-/** Wherever this is interrupted, the stored duties have their own secrets, so none goes to another server. */
+/** Crash-safe: at every point, the stored duties are paired with their own secrets, so no secret is sent to the wrong server. */
 export async function saveDutySecrets(
   dir: string,
   { duties, secrets }: DutiesFile,

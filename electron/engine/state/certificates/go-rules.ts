@@ -79,7 +79,7 @@ interface Link extends Parsed {
   readonly isRoot: boolean;
 }
 
-/** `fault` follows the certificate's subject, and `instead` follows "Have that certificate issued again". */
+/** Parts of a message: `fault` follows the certificate's subject, and `instead` follows "Have that certificate issued again". */
 type Finding = { readonly fault: string; readonly instead: string } | null;
 
 const rules = [criticalExtensions, nameConstraints, keyKind, signatureKind, names, rights, policies, form];
@@ -196,7 +196,8 @@ function names({ subject, below }: Link): Finding {
 function rights({ extension, hasVersion, below }: Link): Finding {
   const basic = extension('basicConstraints');
   if (basic === undefined && hasVersion) return { fault: 'has no basicConstraints', instead: 'with CA:TRUE' };
-  // Unlike OpenSSL, Go also counts the certificate with which an authority has signed its own next key.
+  // Unlike OpenSSL, Go also counts self-issued certificates, with which a CA signs its own next key, towards the path
+  // length.
   if (below.length > (derInteger(basic?.items.find(({ tag }) => tag === DER_TAG.integer)) ?? Infinity))
     return { fault: 'allows too few CAs below it', instead: `with a path length of ${below.length}` };
   const usages = extension('extendedKeyUsage')?.items.map(oidOf) ?? FOR_SERVERS;

@@ -96,7 +96,7 @@ export async function findIssuer(
       "Check this computer's clock, or have the certificate signed again.",
     );
   }
-  // Before the trial, because Node's TLS crashes on a curve that Go refuses too, such as brainpool.
+  // Check this before the trial handshake, because Node's TLS crashes on curves such as brainpool, which Go also rejects.
   checkGoCompatibility(chain);
   const refusal = await whyClientsRefuse({ chain, key }, []);
   if (refusal === null) return { chain, key };
@@ -106,7 +106,7 @@ export async function findIssuer(
   );
 }
 
-/** A certificate with its chain, which ends no later than any certificate in it. */
+/** Issues a certificate and appends its chain. The certificate expires no later than any certificate in the chain. */
 export async function issueUnderIntermediate(
   issuer: IntermediateIssuer,
   leaf: LeafRequest,
@@ -152,11 +152,11 @@ function useIt(cluster: string | undefined) {
 }
 
 /**
- * Lets TLS judge a trial certificate in a handshake in memory, as a client would that has only the root. That covers name
- * constraints, path lengths, purposes and weak keys. TLS knows only the real clock. null: it is accepted.
+ * Tests a trial certificate in an in-memory TLS handshake, as a client that has only the root. That checks name
+ * constraints, path lengths, purposes and weak keys. TLS always uses the real clock. null: the certificate is accepted.
  */
 async function whyClientsRefuse(issuer: IntermediateIssuer, hosts: readonly string[]): Promise<string | null> {
-  // A common name that looks like a host's would be judged by the name constraints.
+  // The common name must not look like a host name, or the name constraints would apply to it.
   const leaf = { commonName: 'a trial', hosts, uris: [], usages: ['server'] } as const;
   const { certificate: cert, key } = await issueUnderIntermediate(issuer, leaf, Date.now());
   const [near, far] = duplexPair();

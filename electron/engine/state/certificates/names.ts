@@ -35,7 +35,7 @@ export function activeTlsSans(
   return (applied ?? cluster).settings?.tlsSans ?? [];
 }
 
-/** Names of the node's own host. A certificate of the cluster's own authority fits with and without them. */
+/** Matches loopback names. A certificate from the cluster's own CA is acceptable with or without them. */
 const LOCAL = /^(DNS:|IP Address:)?(localhost|127\.0\.0\.1|::1|0:0:0:0:0:0:0:1)$/;
 
 /** For a certificate of an intermediate, which has local names only if they were asked for. */

@@ -92,7 +92,7 @@ export async function issuedKeys(parts: NodeKeysParts, member: StoredMember, iss
     const hosts = namesForClients(member, tlsSans);
     const failure = await whyCannotSign(issuer, { hosts, cluster: cluster?.name, nowUnixMs });
     if (failure === null) return issueUnderIntermediate(issuer, { ...wanted.client, hosts }, nowUnixMs);
-    // A certificate from an intermediate does not depend on the cluster's CA, so it need not block a CA rotation.
+    // Keep the existing certificate: it does not depend on the cluster's CA, so this failure need not block a CA rotation.
     const before = await found('client', [dir]);
     if (before === null) throw failure;
     return before;

@@ -41,7 +41,10 @@ export function callerEnvironment(): EngineCaller['environment'] {
   return all.find((environment) => environment['SSH_AUTH_SOCK']) ?? process.env;
 }
 
-/** The environment of the caller that began this work, even after it left. Its commands must use no other. */
+/**
+ * The environment of the caller that began this work, even if it has left. The work's commands must use only this
+ * environment.
+ */
 export function starterEnvironment(): EngineCaller['environment'] {
   return current.getStore()?.environment ?? process.env;
 }

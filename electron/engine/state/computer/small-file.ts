@@ -10,7 +10,7 @@ const REASONS: Readonly<Record<string, string>> = {
   EFTYPE: 'this is not a regular file',
 };
 
-/** The message is the reason alone. The path may be a secret that was given in place of its file. */
+/** The message omits the path, because the operator may have passed a secret in place of a file name. */
 export class FileNotRead extends Error {
   /** The system's error code. `EFBIG`: the file is too large. `EFTYPE`: it is a pipe or a device. */
   readonly code: string;

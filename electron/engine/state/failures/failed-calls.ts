@@ -14,7 +14,7 @@ export const failureMiddleware = os.middleware(async ({ next }) => {
   }
 });
 
-/** The middleware sees only the beginning of a stream. */
+/** Converts errors that occur in the middle of a stream. The middleware sees only the stream's start. */
 export async function* mapStreamErrors<T>(stream: AsyncIterable<T>): AsyncGenerator<T, void, void> {
   try {
     yield* stream;

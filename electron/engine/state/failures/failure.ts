@@ -47,7 +47,7 @@ function bounded(text: string): string {
     : `…${bytes.subarray(bytes.length - MAX_STDERR_BYTES + 3).toString('utf8')}`;
 }
 
-/** A check cannot know whether the operation has changed anything yet. The caller that knows adds it. */
+/** Appends "Nothing was changed." Only the caller of a check knows that, not the check itself. */
 export function asFailureBeforeChanges(facts: FailureFacts): FailureFacts {
   return { ...facts, message: `${facts.message} Nothing was changed.` };
 }

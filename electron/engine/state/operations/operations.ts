@@ -132,7 +132,8 @@ export class OperationManager {
   async #run(operation: Operation, signal: AbortSignal, body: OperationBody): Promise<void> {
     const end = { ...(await this.#resultOf(operation, signal, body)), endedAtUnixMs: this.#clock() };
     for (const step of operation.steps) if (step.state === 'pending') step.state = 'skipped';
-    // If the engine is killed during the wait below, a finished restore must not look as if it must run again.
+    // Store the result first, so that a finished restore does not look unfinished if the engine is killed during the wait
+    // below.
     tryOrNull(() => this.#store.putOperation({ ...operation, ...end }));
     await this.#beforeEnd({ ...operation, ...end }).catch((error: unknown) =>
       this.#log.error({ operation: operation.operationId, err: error }, 'end of an operation not recorded'),

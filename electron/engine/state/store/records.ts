@@ -185,7 +185,7 @@ export const storedClusterSchema = z.object({
   /** One for each generation after the first, in order. */
   beginnings: z.array(generationStartSchema).optional(),
   order: reseedOrderSchema.optional(),
-  /** While a destruction has deleted nothing: the lifecycle that abandoning it goes back to. */
+  /** The lifecycle to return to if the destruction is abandoned. Set only while the destruction has deleted nothing. */
   beforeDestroy: lifecycleSchema.optional(),
   /** Distinguishes an unfinished creation, whose hosts may still be empty, from any later unfinished change. */
   wasProvisioned: z.boolean().optional(),

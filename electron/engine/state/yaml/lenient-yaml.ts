@@ -2,7 +2,7 @@
 import { isScalar, type Node } from 'yaml';
 import { MAX_NESTING, type YamlProblem, yamlTree } from './yaml-tree.ts';
 
-/** With aliases written out. */
+/** The maximum number of values after aliases are expanded. */
 const MAX_YAML_VALUES = 100_000;
 
 /** null: there is no content. `what`: the thing that a file holds, such as "drill". `offset`: a position in the text. */

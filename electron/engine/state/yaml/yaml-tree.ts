@@ -23,7 +23,7 @@ export type YamlProblem =
   | { readonly kind: 'secondDocument' | 'tooDeep' | 'tooManyValues' };
 
 export interface YamlOptions {
-  /** With aliases written out. A few lines of aliases can stand for billions of values. */
+  /** The maximum number of values after aliases are expanded. A few lines of aliases can expand to billions of values. */
   readonly maxValues: number;
   /** Refuses a key that a map has twice. For that, the library compares each key with all before it. */
   readonly uniqueKeys: boolean;

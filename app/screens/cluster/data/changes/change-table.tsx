@@ -18,7 +18,7 @@ import { UndoButton, type UndoScope } from './undo-button.tsx';
 /** One row for each revision. `isPartial`: a filter may hide later changes of the same keys. */
 export function ChangeTable(props: { scope: UndoScope; changes: readonly ListedChange[]; isPartial: boolean }) {
   const { scope, changes, isPartial } = props;
-  // An undo always records a reason, if the cluster records changes at all.
+  // Only these changes can be undos: an undo always records a reason, unless the cluster records no stamps at all.
   const possibleUndos = changes.filter(({ stamp }) => stamp === null || stampReasonText(stamp) !== '');
   const mayBeUndone = ({ revision, prefix }: ListedChange) =>
     isPartial ||

@@ -81,7 +81,7 @@ function TimeField(props: { name: 'from' | 'to'; label: string; placeholder: str
     if (typed === null) return;
     const time = typed.trim() === '' ? null : parseTypedTime(typed);
     if (time !== null && typeof time !== 'number') return setProblem(time.message);
-    // The list shows seconds, and an end that is copied from a row includes that row.
+    // The list shows whole seconds. Extend the end through its second, so that a time copied from a row includes that row.
     const instant = time !== null && props.name === 'to' && time % 1000 === 0 ? time + 999 : time;
     goToQuery({ [props.name]: instant === null ? null : new Date(instant).toISOString() });
     setTyped(null);

@@ -151,12 +151,12 @@ export function ChangesView(source: DataSource) {
 /** The chart's axis: the filter's period, or else the whole history. null: no change has a time. */
 function periodOf(filter: ChangeFilter, { first, nowUnixMs }: { first: ChangeList; nowUnixMs: number }): Period | null {
   const newestUnixMs = first.changes[0]?.stamp?.atUnixMs;
-  // Without a start, the chart covers only the history that the nodes have.
+  // If the filter has no start time, the chart covers only the history that the nodes still have.
   if (filter.fromUnixMs === null && (first.changes.at(-1)?.revision ?? 0) < first.oldest.revision) return null;
   const fromUnixMs = filter.fromUnixMs ?? first.oldest.atUnixMs ?? first.recordedFromUnixMs;
   if (newestUnixMs === undefined || fromUnixMs === null) return null;
   const toUnixMs = filter.toUnixMs ?? Math.max(nowUnixMs, newestUnixMs) + 1000;
-  // A longer axis would show compacted time as a time without changes.
+  // Do not extend the axis into compacted history, which would look like a period without changes.
   if (first.oldest.isCompacted) return { fromUnixMs: Math.min(fromUnixMs, newestUnixMs), toUnixMs };
   return { fromUnixMs: filter.fromUnixMs ?? Math.min(fromUnixMs, toUnixMs - LEAST_AXIS_MS), toUnixMs };
 }

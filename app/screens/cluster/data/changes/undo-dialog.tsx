@@ -41,7 +41,7 @@ export function UndoDialog(props: {
   const { clusterId } = cluster;
   const archive = useArchive();
   const { question, form } = useUndoForm(undoing);
-  /** Set to go on with an undo that was stopped. */
+  /** The revision of the earlier preview, if a stopped undo is being continued. */
   const [seen, setSeen] = useState<number | null>(null);
   const { last, run, stop } = useBatches<UndoProgress>();
   const [total, setTotal] = useState(0);

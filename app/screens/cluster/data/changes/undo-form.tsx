@@ -26,7 +26,7 @@ export function useUndoForm(undoing: UndoSelection): Question {
     ...first,
     patterns: first.match?.join(' ') ?? '',
     since: first.fromUnixMs === null ? '' : formatTimestamp(first.fromUnixMs),
-    // A time is read once, when it is typed, so that "10m" does not move.
+    // The time is parsed once, when it is typed, so that a relative time such as "10m" stays fixed.
     time: first.fromUnixMs as ReturnType<typeof parseTypedTime> | null,
   };
   const { values, field, check, set, order } = useForm(

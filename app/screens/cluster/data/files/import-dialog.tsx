@@ -28,7 +28,7 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
   const { withLeased, overwrite } = form.values;
   const { last, run, stop } = useBatches<ImportResult>();
   const [total, setTotal] = useState<number>();
-  /** Resolves with the error that ended the import, because the earlier keys have already been written. */
+  /** Resolves with the error instead of rejecting, because the keys before the failure have already been written. */
   const write = async (plan: ImportPlan, why: string | null) => {
     setTotal(plan.total);
     const about = { clusterId, overwrite, fileName: file?.name ?? '', why };

@@ -1,4 +1,4 @@
-/** A filtered list that stays on the node. Only the rows around the visible ones are read, again and again. */
+/** A filtered list that is paged from the node. Only the rows around the visible ones are fetched, and they are polled. */
 import { keepPreviousData, type QueryKey, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useCallback, useEffect, useEffectEvent, useState } from 'react';
 import { type LeasePageRequest, MAX_LEASE_ROWS } from '../../../../../electron/contract/leases.ts';
@@ -15,7 +15,7 @@ import { useDebounced } from '../use-debounced.ts';
 import { VirtualList } from '../virtual-list.tsx';
 import { LEASE_REFRESH_MS } from './time-left.tsx';
 
-/** Half a window, so that the visible rows are always within one. */
+/** The fetched range moves in steps of half its size, so that it always contains the visible rows. */
 const STEP = MAX_LEASE_ROWS / 2;
 const SCROLLING_MS = 40;
 

@@ -26,7 +26,7 @@ export function RestoreKeyDialog({
   target: KeyRestoreTarget;
   onClose: () => void;
   onRestored: () => void;
-  /** Renews `newest` and `readAt` of the target. null: the key is not known now. */
+  /** Refreshes the target's `newest` and `readAt`. null: the key's current state is unknown. */
   onRenew: (() => void) | null;
 }) {
   const { clusterId, key, newest, version } = target;

@@ -156,7 +156,8 @@ function inject({ nodes, faults }: ActionPort, run: OperationRun, order: Order) 
     proven: async (faultId) => {
       for (const began of ending) markLeaderStopped(nodes, began);
       const { outcome, bitten } = await verifyFaultEffect(faults, run, { faultId, holders, proof, ttlMs, nature });
-      // The last sample still shows these nodes running, and the next action would be judged by it.
+      // Record these nodes as restarting now. Otherwise the next action would be checked against a sample that shows them
+      // running.
       for (const { service } of nature.disables === 'process' ? bitten : [])
         if (service) nodes.observations.takeAnswer({ ...service, state: 'restarting', pid: null }, nodes.clock());
       return outcome;

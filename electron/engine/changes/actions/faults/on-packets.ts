@@ -65,7 +65,10 @@ function natureOf(fault: FaultOf<Kind>, members: FaultLocation['members']): Faul
   return { kind, pausesNodes: false, title, actsIn: 'kernel', ...effect };
 }
 
-/** A host holds the fault whether or not its node runs. `held` lacks the links to hosts that cannot be reached. */
+/**
+ * The receiving hosts that apply the fault, whether or not their nodes run. `held`: the request without links to
+ * unreachable hosts.
+ */
 function receiversOf({ members, hosts }: ClusterStatus, order: Order) {
   const receivers = members.filter(({ memberSlot }) => order.links.some(({ to }) => to === memberSlot));
   const holders = receivers.filter(({ hostId }) => hosts.get(hostId)?.agentConnected);

@@ -59,7 +59,10 @@ export function sshPortOf({ fleet }: ClusterStatus, { hostId }: MemberStatus): n
   return fleet?.find((host) => host.hostId === hostId)?.port ?? 22;
 }
 
-/** A host with several addresses may connect from an address that Synod does not know. Empty: no agent can answer. */
+/**
+ * Asks the agent for the host's source addresses, which on a host with several addresses may be unknown to Synod.
+ * Empty: no agent can answer.
+ */
 export async function sourceAddressesOf({ agents }: FaultPort, hostId: string, towards: string): Promise<string[]> {
   if (agents.stateOf(hostId)?.kind !== 'ready') return [];
   try {

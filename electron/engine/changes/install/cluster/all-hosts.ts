@@ -1,7 +1,7 @@
 import pLimit from 'p-limit';
 
 /**
- * Number of hosts that are worked on at the same time. Fewer connections are opened at the same time, but open ones
+ * The number of hosts that are worked on in parallel. The limit for opening connections is lower, but open connections
  * cost little.
  */
 const HOSTS_AT_ONCE = 16;

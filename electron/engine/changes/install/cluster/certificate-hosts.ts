@@ -78,7 +78,7 @@ interface Installation {
   /** The stage's line in the preview. */
   readonly says: string;
   readonly renews: RenewalPolicy;
-  /** Clients cannot connect anyway, and a restarted node would find no peer that it can trust. */
+  /** The certificates have expired, so clients cannot connect anyway, and a restarted node would trust none of its peers. */
   readonly isExpired: boolean;
 }
 
@@ -144,7 +144,7 @@ async function start(work: ClusterStepContext, one: NodeOnHost, down: Certificat
   const { name, nodeId } = one.member;
   const { disabledBy } = memberOf(parts.nodes.status(cluster.clusterId), nodeId);
   const isStopped = disabledBy.length > 0 || stoppedOnPurpose(parts, cluster.clusterId).has(nodeId);
-  // Data that an earlier release began to replace has no fence.
+  // Start no node during an unfinished restore or recovery: if an earlier release began it, the old data has no fence.
   const isSuperseded = unfinishedGeneration(cluster) !== null;
   if (down.get(one) === 'failed' || isStopped || isSuperseded) {
     down.set(one, down.get(one) ?? 'leftStopped');

@@ -60,7 +60,7 @@ export function storedDuties({ store, keysOf }: Pick<ProvisioningParts, 'store' 
 /** Throws FailureError `notFound`. */
 export async function observeDuties(parts: ClusterContext, clusterId: string): Promise<DutiesFacts> {
   const facts = observeNodes(parts, clusterId);
-  // Only a signed record tells other consoles that they are behind.
+  // Require the CA key, because only a signed record tells other consoles that they are behind.
   const missingKey = await catchRefusal(parts.keysOf(clusterId).refuseWithoutKey(facts.cluster.name));
   return { ...facts, missingKey, present: (await storedDuties(parts, clusterId)) ?? NO_DUTIES };
 }
@@ -115,7 +115,10 @@ export function planDuties(facts: DutiesFacts, { title, edit, outcome }: DutiesE
   };
 }
 
-/** The hosts are ahead if a console of an earlier release has rewritten this console's store. */
+/**
+ * The stored duties, or else those on the hosts. The hosts are ahead if a console of an earlier release has rewritten
+ * this console's store.
+ */
 async function newest(
   { parts, cluster, run }: ClusterStepContext,
   all: readonly NodeOnHost[],

@@ -19,8 +19,8 @@ export function unreachableHostAdvice(
 }
 
 /**
- * Hosts that do not answer, if the cluster has lost its quorum and the others can restore it. Same rule as in
- * `checkHosts`.
+ * Returns the unreachable hosts that a plan may skip. It may skip them only if the cluster has lost its quorum and the
+ * other hosts can restore it. `checkHosts` applies the same rule.
  */
 export async function deferredHosts(
   { hosts, nodes }: ClusterContext,

@@ -13,8 +13,8 @@ import { type Rollout, type RolloutStep } from './rollout.ts';
 import { hasStoppedWriting } from './some-hosts.ts';
 
 /**
- * Examines the hosts. `needs`: how many must answer. `allWhileServing`: a majority is enough only if the cluster has
- * lost its quorum, because then the work cannot make it worse. `allToBegin`: for a new cluster.
+ * Inspects the hosts. `needs` says how many must answer. `allWhileServing`: all, but a majority is enough if the
+ * cluster has lost its quorum, because the change cannot make that worse. `allToBegin`: all, for a new cluster.
  */
 export const checkHosts = (needs: 'all' | 'allToBegin' | 'allWhileServing' | 'majority'): RolloutStep => ({
   title: 'Check the hosts',
@@ -60,7 +60,7 @@ function workaround({ cluster, member, host }: DesiredHost, isServed: boolean): 
       );
 }
 
-/** The failure of a host that does not answer, with advice in case it never answers again. */
+/** Adds `remedy` to an unreachable host's error, as advice in case the host never answers again. */
 function orElse(error: unknown, remedy: Advice | null): unknown {
   if (remedy === null) return error;
   const failure = failureOf(error);

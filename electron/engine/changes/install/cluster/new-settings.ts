@@ -23,7 +23,7 @@ export function settingLossWarnings({ settings: now = {}, lastApplied }: Configu
   });
 }
 
-/** The settings that would stop clients which are served now. Nodes that do not run count with their last sample. */
+/** Refuses settings that would stop serving current clients. A node that is down is judged by its last sample. */
 export function settingRefusals(
   { members, quorumSize, cluster: { name } }: ClusterStatus,
   cluster: Configured,

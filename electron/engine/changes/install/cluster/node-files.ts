@@ -55,7 +55,10 @@ export function describeSkippedNodes({ leftOut }: FileRecipients): string[] {
   );
 }
 
-/** Fills the row `row` of each host that is not left out. Throws the first error if none remains. */
+/**
+ * Runs `action` on each remaining host, and shows the result in the progress row `row`. A host that fails is skipped.
+ * Throws the first error if no host remains.
+ */
 export async function onEachHost(
   { run }: ClusterStepContext,
   { to, row }: { to: FileRecipients; row: string },
@@ -142,7 +145,8 @@ async function writeOnHost(
   const call = { login: loginFor(cluster, host), signal, log, what: `update ${what}` };
   await parts.port.run(applySteps, input, call).catch((error: unknown) => {
     const failure = scriptFailure(error, { host: host.name, what });
-    // A host that returned after the lock was acquired was never locked, so this need not mean another console.
+    // A host that came back after the lock was acquired was never locked. `lockLost` then does not mean that another
+    // console took the lock.
     throw failureOf(failure).kind === 'lockLost' && claim.guardOn({ host, place }) === null ? notLocked(host) : failure;
   });
 }

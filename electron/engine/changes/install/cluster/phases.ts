@@ -117,7 +117,10 @@ export const restartNodes = (done: readonly string[]): RolloutStep => ({
   },
 });
 
-/** Runs before the hosts are rechecked, which discards the planned steps. Lagging nodes do not fail a repair. */
+/**
+ * Must run before the hosts are rechecked, because the recheck discards the planned steps. A node that is slow to load
+ * its certificates does not fail a repair.
+ */
 export const awaitCertificates: RolloutStep = {
   title: 'Wait until the nodes that were not restarted have read their new certificates',
   risk: 'none',
@@ -218,7 +221,7 @@ async function startAll(rollout: Rollout): Promise<void> {
     (one) => one.start(),
   );
   if (running.length === 0) return;
-  // The leader's agent is needed for the hand-over before its restart. Failures appear there.
+  // The hand-over before the leader's restart needs the leader's agent. The hand-over reports any failure.
   await Promise.allSettled(running.map((one) => one.wakeAgent()));
   if (!isDown) await waitForQuorum(parts.nodes, { clusterId }, run.signal).catch(() => undefined);
   const nodes = running.map((one) => ({

@@ -84,7 +84,10 @@ export async function planRequest(parts: ClusterContext, request: ParsedClusterR
   );
 }
 
-/** Plans changes of an existing cluster. `wanted`: the hosts by which to judge its racks and sites, if not its own. */
+/**
+ * Plans changes to an existing cluster. `wanted`: check rack and site placement for these hosts instead of the members'
+ * hosts.
+ */
 export async function planStoredCluster(
   parts: ClusterContext,
   cluster: StoredCluster,
@@ -200,7 +203,7 @@ export function findPlan(parts: ClusterContext, name: string, hash: string | nul
 async function judge(parts: ClusterContext, request: ParsedClusterRequest) {
   const { hosts, store, resources } = parts;
   for (const hostId of request.hostIds) hosts.get(hostId);
-  // A failure appears in the host's reachability, which is then the reason for the refusal.
+  // Errors are ignored here: a host that fails is marked unreachable, and the plan is refused for that reason.
   await Promise.allSettled(
     [...new Set(request.hostIds)].map((hostId) => hosts.gather(hostId, undefined, { again: true })),
   );

@@ -137,7 +137,7 @@ async function takeOff(parts: ClusterContext, one: HostApply): Promise<string[]>
   await one.check();
   await one.remove((phase) => {
     const now = store.cluster(one.desired.cluster.clusterId);
-    // An apply can bring stopped nodes back, but deleting data cannot be undone.
+    // A destruction can be abandoned while it has only stopped nodes, but not once it has deleted data.
     if (now.beforeDestroy)
       store.putCluster({ ...now, beforeDestroy: phase === 'Stop node' ? 'incomplete' : undefined });
   });

@@ -37,7 +37,7 @@ export interface NodeRestart {
 export interface RollingRestart {
   readonly clusterId: string;
   readonly nodes: readonly NodeRestart[];
-  /** Missing: writes may stop only if the quorum needs every voter. */
+  /** If omitted, an outage is accepted only if the quorum needs every voter. */
   readonly consent?: Consent | undefined;
   /** Member slots of the nodes whose hosts were found not to answer. */
   readonly away?: readonly number[];
@@ -46,7 +46,10 @@ export interface RollingRestart {
 /** What the restarts of one operation share. */
 type Restarts = Omit<StopRequest, 'nodeId'>;
 
-/** Throws the errors of `stopVoter` and FailureError `cutByFault` before the next restart, `notLevel`, and those of a restart. */
+/**
+ * Before each restart, may throw the errors of `stopVoter` or FailureError `cutByFault`. Also throws FailureError
+ * `notLevel` and the errors of the restart itself.
+ */
 export async function restartOneByOne(port: NodePort, rolling: RollingRestart, run: OperationRun): Promise<void> {
   const { clusterId, away } = rolling;
   const restarted: NodeRestart[] = [];
@@ -120,7 +123,7 @@ async function handOver(
   } catch (error) {
     const hasMoved = error instanceof FailureError && ['notLeader', 'transferFailed'].includes(error.failure.kind);
     if (at.isLast || !hasMoved) throw error;
-    // The current observations are older than the hand-over. So waits for newer ones that show who leads.
+    // The current samples predate the hand-over, so wait for newer samples that show the leader.
     await waitForStatus(port, wait, (now) => (isHeardAgain(now, status, memberSlot) ? now : null));
     return false;
   }

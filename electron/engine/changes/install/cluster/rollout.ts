@@ -29,7 +29,7 @@ export type RolloutStep = ChangeStep<Rollout>;
 
 /** What the steps of one change share about its hosts. */
 export interface Rollout extends ClusterStepContext {
-  /** The hosts that are worked on. Invariant: with `away` and `emptied`, one for each member. */
+  /** The hosts that the change works on. Invariant: each member is in exactly one of `hosts`, `away` and `emptied`. */
   hosts: readonly HostApply[];
   /** Hosts that do not answer, and are left for later. */
   away: readonly HostApply[];
@@ -44,7 +44,7 @@ export interface Rollout extends ClusterStepContext {
   changes: number;
 }
 
-/** The desired state that the hosts are compared with. Missing: the planned cluster, and its stored members. */
+/** Selects the desired state to compare the hosts with. Defaults to the planned cluster and its stored members. */
 type Target = (work: ClusterStepContext) => {
   readonly cluster?: StoredCluster;
   readonly members?: readonly StoredMember[];

@@ -4,7 +4,7 @@ import { type ClusterStatus, isServing } from '../../../monitoring/status/cluste
 import { timeoutsMs } from '../../../state/failures/limits.ts';
 import { waitWhileProgressing } from '../../runner/progress-monitor.ts';
 
-/** True if every working node refuses puts for its quota. A new quota takes effect with a restart. */
+/** True if every working node refuses puts because it has reached its quota. A new quota needs a restart. */
 export function isAboveQuota({ members, working }: ClusterStatus): boolean {
   const samples = members.flatMap(({ memberSlot, sample }) => (working.includes(memberSlot) && sample) || []);
   return (

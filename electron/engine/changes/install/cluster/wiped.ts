@@ -18,7 +18,7 @@ export const refuseWipedHosts = (before: StoredCluster): RolloutStep => ({
   },
 });
 
-/** Used when resuming a generation, because no node can be replaced until the generation serves. */
+/** Used when a restore or recovery is resumed, because no node can be replaced until the new generation serves. */
 export const skipWipedHosts: RolloutStep = {
   title: 'Leave out the voters that have lost their data',
   risk: 'none',

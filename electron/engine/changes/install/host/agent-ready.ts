@@ -25,7 +25,7 @@ export async function waitForAgentReady(
     onNodeEvents: () => undefined,
     onState: (hostId, state) => hostId === host.hostId && see(state),
   });
-  // An attempt that is under way ends by itself if the host is dead.
+  // Keep waiting during a connection attempt: if the host is dead, the attempt fails by itself.
   const isSlow = () => agents.stateOf(host.hostId)?.kind === 'connecting';
   const onLate = () => reject(notReady(host.name, agents.stateOf(host.hostId)));
   const patience = new ProgressTimeout(timeoutsMs.start, onLate, { isSlow });

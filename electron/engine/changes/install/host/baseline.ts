@@ -23,7 +23,7 @@ const captureSchema = z.object({
 type Capture = z.infer<typeof captureSchema>;
 
 const stat = `-exec stat -c 'file %n %F %a %U:%G' {} +`;
-/** The shadow tools leave backup copies and a lock file. */
+/** Excludes the backup copies and the lock file that the shadow tools (`useradd` and others) leave in /etc. */
 const notTheTools = `! -path '/etc/*-' ! -path '/etc/.pwd.lock'`;
 
 function ownPlaces({ place, home }: Pick<BaselineRequest, 'place' | 'home'>): string {
@@ -62,7 +62,7 @@ function inFolders(folders: readonly string[]): string[] {
 }
 
 export interface BaselineInput {
-  /** null: only the folders. */
+  /** null: capture only `folders`, not the rest of the host. */
   readonly whole: Pick<BaselineRequest, 'place' | 'home'> | null;
   readonly folders: readonly string[];
 }
@@ -130,7 +130,8 @@ export async function compareWithBaseline(
   // Baselines from earlier releases do not record systemd lingering.
   const isLinger = (line: string) => line.startsWith('linger ');
   const now = before.lines.some(isLinger) ? found : found.filter((line) => !isLinger(line));
-  // Old baselines also list all units, which takes systemd half a second. /etc shows whether a unit is enabled anyway.
+  // Ignore the non-Synod units that old baselines list. Listing all units takes systemd half a second, and /etc already
+  // shows which units are enabled.
   const then = before.lines.filter((line) => !/^unit (?!synod)/.test(line));
   const [was, is] = [new Set(then), new Set(now)];
   return {

@@ -155,7 +155,8 @@ export class HostApply {
   /** Executes all steps except the start. Throws FailureError. Completed steps are kept. */
   async put(): Promise<void> {
     this.#before = this.inspected;
-    // If this run is interrupted, the next one must see that the node still has to be restarted.
+    // Wait until new files will count as newer than the node's process. Otherwise, after an interruption, the next run
+    // would not see that the node still needs a restart.
     const { ageSeconds = Number.POSITIVE_INFINITY } =
       this.inspected.observed.services.get(this.#desired.member.nodeId) ?? {};
     const waitMs = (SEEN_AS_NEWER_SECONDS - Math.max(0, ageSeconds)) * 1000;
@@ -287,7 +288,10 @@ export class HostApply {
     });
   }
 
-  /** Has the agent start or restart the node, within a row. Needs no inspection. Throws FailureError, AgentError. */
+  /**
+   * Asks the agent to start or restart the node. Call it inside a progress row. Needs no inspection. Throws
+   * FailureError, AgentError.
+   */
   async ask(call: 'start' | 'restart'): Promise<StepResult> {
     const { cluster, member, host } = this.#desired;
     const at = { clusterId: cluster.clusterId, nodeId: member.nodeId, hostId: host.hostId };

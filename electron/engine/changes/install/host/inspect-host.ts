@@ -98,14 +98,14 @@ export async function inspectHost(
   const login = loginFor(desired.cluster, desired.host);
   const observation = await parts.port.read(observeHost, request, { login, signal: options.signal });
   const { observed } = observation;
-  // When a node is removed, no digests are read, so the known ones must be kept.
+  // The inspection for a removal reads no digests, so it must not overwrite the cached digests.
   if (!isGone) rememberDigests(parts.store, hostId, { observed, known });
   const resources = isGone ? resourcesToRemove({ ...gone, observed }) : desiredGiven(parts.store, input, observed);
   const steps = planHost(resources, observed);
   const at = { place, home: gathered.facts.home, clusterId: desired.cluster.clusterId, nodeId: desired.member.nodeId };
   const seen = { ...observation, place, gathered, steps, dataDir: dataDirOf(input) };
   const findings = isGone ? [] : fitnessFindingsFor(parts.store, desired, seen);
-  // This console's program would be written under the name of the later release.
+  // An older console would install its own program under the name of the cluster's later release.
   const tooOld = isGone ? null : consoleTooOld(desired.cluster, parts.resources.nodeBundleVersion);
   const problem =
     tooOld ??
@@ -207,8 +207,8 @@ export function sha256(text: string): string {
 }
 
 /**
- * Stores the digests of large files, so that 120 MB need not be read each time. The host reports whether it is still
- * the same file.
+ * Caches the digests of large files, so that an inspection need not read 120 MB each time. The host reports whether
+ * each file has changed.
  */
 function rememberDigests(
   store: FleetStore,

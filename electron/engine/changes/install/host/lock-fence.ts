@@ -8,7 +8,7 @@ export interface LockFence {
   /** The file of the lock. */
   readonly path: string;
   readonly token: string;
-  /** The script may continue without any lock, because removing a node from its host deletes the lock first. */
+  /** Lets the script continue if the lock file is missing, because removing a node from its host deletes the lock first. */
   readonly mayVanish: boolean;
 }
 

@@ -112,9 +112,9 @@ function replacedFinding(
 /** These findings refuse only a new cluster. An existing cluster must remain repairable, so its plan only warns. */
 function surroundings({ host, member }: DesiredHost, seen: Seen, isNew: boolean): CheckFinding[] {
   const { place, gathered } = seen;
-  // The facts are about the host's addresses.
+  // The gathered facts describe the host's addresses, so they apply only if the member uses the same addresses.
   const isAsked = isDeepStrictEqual(nodeAddressesOf(host), nodeAddressesOf(member));
-  // Where the node's own name means loopback on purpose, all hosts are one machine.
+  // If the node's own name deliberately resolves to loopback, all hosts are the same machine.
   const isOneMachine = gathered.ownAddress.state === 'usable' && isLocalOnly(gathered.ownAddress.resolved ?? '');
   const badNames = seen.badNames.filter(({ resolved }) => resolved === null || !isOneMachine);
   const findings = [
@@ -163,7 +163,10 @@ function foldersOf({ member: { dataFolder }, freed }: DesiredHost, seen: Seen): 
   };
 }
 
-/** `hasData`: the node has run there before. Replacing it keeps the cluster's data. */
+/**
+ * Advises how to give the node other ports. `hasData`: the node has already run on this host, and replacing it keeps
+ * the cluster's data.
+ */
 function otherPorts({ cluster, member, host, isNewcomer }: DesiredHost, hasData: boolean): Advice {
   const replace = 'replace the node with a new node on other ports';
   if (hasData)

@@ -12,7 +12,7 @@ const EXPIRED = /^CERT_HAS_EXPIRED$|_ALERT_CERTIFICATE_EXPIRED$/;
 const NOT_YET_VALID = 'CERT_NOT_YET_VALID';
 const OF_TLS = /^ERR_(SSL|TLS)_|CERT|^UNABLE_TO_/;
 
-/** Something listens at the port, and a certificate kept the call from being sent. */
+/** True if the port is open, but a certificate error prevented the call from being sent. */
 export function failedInTls(error: unknown): boolean {
   return error instanceof EtcdCallError && error.kind === 'notSent' && OF_TLS.test(codeOf(error.cause));
 }

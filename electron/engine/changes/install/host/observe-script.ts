@@ -39,7 +39,10 @@ export interface ObserveRequest {
   /** Folder in which to look for data. */
   readonly dataDir: string;
   readonly known: readonly KnownDigest[];
-  /** File systems to read, by their name for `parseDisk`. Of each list of folders, the first that exists counts. */
+  /**
+   * The file systems to inspect, keyed by the name that `parseDisk` uses. Each is found through the first existing
+   * folder in its list.
+   */
   readonly disks?: Readonly<Record<string, readonly string[]>>;
   /** Addresses of the other members. The names among them are resolved. */
   readonly peers?: readonly string[];
@@ -161,7 +164,7 @@ exit 0
 }
 
 /**
- * Runs `command` with the existing paths as "$@". Without any, does not run it, because each process costs time on a
+ * Runs `command` with those `paths` that exist as "$@". Skips it if none exist, because starting a process is slow on a
  * busy host.
  */
 function withThose(paths: readonly string[], command: string): string {

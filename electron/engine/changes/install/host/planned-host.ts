@@ -12,7 +12,7 @@ const LOWEST = 10_240;
 const HIGHEST = 32_000;
 const TRIES = 50;
 
-/** null: choose the ports here. */
+/** A null port is chosen automatically. */
 export interface WantedPorts {
   readonly peerPort: number | null;
   readonly clientPort: number | null;
@@ -56,9 +56,8 @@ export function memberPortsAt(store: FleetStore, address: string): { port: numbe
 }
 
 /**
- * Finds free ports on this computer for nodes on lab hosts.
- * Two successive ports. They are random, so that other engines on this computer choose different ones at the same
- * time. `taken`: ports to avoid. Throws Error if there are none.
+ * Finds two consecutive free ports on this computer, for a node on a lab host. The choice is random, so that engines
+ * that run concurrently get different ports. `taken`: ports to avoid. Throws Error if it finds no free ports.
  */
 async function freeLabPorts(
   address: string,

@@ -86,7 +86,7 @@ export class HostRuntimes {
     return { digest: await digest, bytes: size };
   }
 
-  /** At least one of the two sources exists. */
+  /** Returns the runtime's pinned package and installed file. At least one of them is defined. */
   #sourcesOf(machine: string, host: string): { pinned: RuntimePackage | undefined; installed: string | undefined } {
     const architecture = runtimeArchitectures[machine] ?? '';
     const { runtimes, runtimePackages } = this.#resources;

@@ -1,7 +1,7 @@
 /**
- * Snapshots that clusters and their generations begin with. The store identifies the snapshot, and the file is in the
- * folder of the cluster's keys until all nodes have started with it. So an interrupted restore can continue without the
- * backup.
+ * A seed is the snapshot that a cluster or a generation starts from. The fleet store identifies the seed. Its file
+ * stays next to the cluster's keys until all nodes have started from it, so an interrupted restore can resume without
+ * the backup.
  */
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync } from 'node:fs';
@@ -40,7 +40,10 @@ export class SeedSnapshots {
     return join(this.#clustersDir, clusterId, generation === 1 ? 'seed.snapshot' : `seed-${generation}.snapshot`);
   }
 
-  /** The seed of the present generation, if this computer has it. The file may be left from an attempt that never began. */
+  /**
+   * The current generation's seed, if this computer has it. Checks the digest, because the file may be left from an
+   * attempt that never began its generation.
+   */
   async here(cluster: StoredCluster): Promise<(SeedFile & { path: string }) | null> {
     const seed = this.of(cluster);
     const path = this.pathOf(cluster.clusterId, generationOf(cluster));

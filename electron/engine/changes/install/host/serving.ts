@@ -60,7 +60,7 @@ export async function awaitStarts(
 }
 
 function isStarting(member: MemberStatus): boolean {
-  // A busy host's samples come late, and its node is slow to say that it starts.
+  // On a busy host, samples arrive late, and the node is slow to report that it is starting.
   const { sample, service, isHostBusy = false } = member.observation ?? {};
   if (isTooBusyToReport(member)) return true;
   if (sample !== null || service?.state !== 'running' || member.pausedBy !== null) return false;
@@ -173,7 +173,7 @@ async function put(client: EtcdClient, probe: { key: string; value: string }): P
   }
 }
 
-/** Repeats the call until it succeeds or the time is up. All three changes may be repeated. */
+/** Retries the call until it succeeds or times out. The put, the read and the deletion are all safe to repeat. */
 async function persist<T>(
   at: { member: StoredMember; signal: AbortSignal; renew: Remedy },
   attempt: () => Promise<T>,

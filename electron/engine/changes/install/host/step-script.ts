@@ -39,7 +39,7 @@ export interface ScriptContext {
   /** The node's `run/` folder for nodes in the home folder. It has the records of the node's processes. */
   readonly runDir: string;
   readonly fence?: LockFence | null;
-  /** A file without which nothing is done, and the script ends with `FOREIGN_FILE_EXIT_CODE`. */
+  /** If this file is missing, the script does nothing and exits with `FOREIGN_FILE_EXIT_CODE`. */
   readonly onlyWith?: string;
 }
 
@@ -66,7 +66,8 @@ export function stepScript(steps: readonly HostStep[], at: ScriptContext): strin
     at.place === 'system'
       ? 'systemctl daemon-reload'
       : 'XDG_RUNTIME_DIR=/run/user/$(id -u) systemctl --user daemon-reload 2>/dev/null || true';
-  // Reload and sync even after a failure or a lost connection: the next plan sees correct files and would do neither.
+  // Reload systemd and sync even after a failure or a lost connection. The next plan would find the files correct, and so
+  // would neither reload nor sync.
   return `${head(at.place)}
 ${at.place === 'system' ? NODE_USER_FUNCTIONS : ''}
 ${lockFenceScript(at.fence)}
@@ -174,7 +175,7 @@ function commandOf({ resource, change, to }: HostStep, at: ScriptContext): strin
     case 'user':
       return addUserScript(resource.name, resource.home);
     case 'folder': {
-      // The operator may have given a chosen data folder, the parent of "synod", to the node's user too.
+      // The node's user may also own the parent of "synod", which is a data folder that the operator chose.
       const isExposed = at.place === 'system' && (isNodeFolder(resource.path) || resource.path.endsWith('/synod'));
       const make = `folder ${words(resource.path, ...accessWords(resource.access), isExposed ? 'make_folder' : 'plain_folder')}`;
       return resource.withFiles ? `${make}\nhand_over_files ${words(resource.path)}` : make;
@@ -229,7 +230,7 @@ function accessWords({ owner, group, mode }: FileAccess): [string, string] {
   return [owner === null ? '' : `${owner}:${group}`, mode.toString(8).padStart(4, '0')];
 }
 
-/** The marker file is written first, so that after an interruption lingering is not mistaken for the operator's. */
+/** Writes the marker file first. Otherwise, after an interruption, it would seem that the operator enabled lingering. */
 function startLingering({ path, note, user, bySudo }: Extract<HostResource, { kind: 'linger' }>): string {
   return `if [ ! -e ${words(path)} ]; then
   put ${words(note)} '' 0600 ''
@@ -248,8 +249,9 @@ remove_file ${words(path)}`;
 }
 
 /**
- * The superblock goes first, because without it the node refuses to start on the rest. The flight record stays: it is
- * the node's, not the generation's. If `to` exists, an earlier run has filled it, and what came later gets another name.
+ * Moves the superblock first, so that the node refuses to start on partly moved data. The flight record stays, because
+ * it belongs to the node, not to the generation. If an earlier run has already filled `to`, newer data goes to a folder
+ * with another name.
  */
 function setAside(dataDir: string, to: string): string {
   return `to=${words(to)}

@@ -6,7 +6,10 @@ export const USER_COMMENT = 'Synod nodes';
 /** Comment of a system user that was given a group that the host had already. */
 const IN_EXISTING_GROUP = 'Synod nodes in an existing group';
 
-/** An existing group has no other members (`obstacles.ts`). Earlier releases left such a group on some systems. */
+/**
+ * Reuses an existing group, which `obstacles.ts` has checked to have no other members. Earlier releases left such a
+ * group behind on some systems.
+ */
 export function addUserScript(name: string, home: string): string {
   const who = shellQuote(name);
   const useradd = `useradd --system --no-create-home --home-dir ${shellQuote(home)} --shell "$(command -v nologin || echo /usr/sbin/nologin)"`;

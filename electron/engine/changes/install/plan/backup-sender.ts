@@ -29,7 +29,7 @@ export function backupSenderResources(
       ['StandardOutput', 'journal'],
       ['User', SYSTEM_USER],
       ['Group', SYSTEM_USER],
-      // A template's own slice would outlive the node.
+      // By default a template unit gets its own slice, which would remain after the node is removed.
       ['Slice', 'system.slice'],
       ['Nice', '10'],
       ['TimeoutStopSec', '2'],
@@ -38,7 +38,8 @@ export function backupSenderResources(
       ['ReadOnlyPaths', state],
       ['RestrictAddressFamilies', 'AF_UNIX'],
       ...hardeningSettings(''),
-      // To give files the group of a shared directory. Without capabilities, that must be one of the user's own groups.
+      // Lets the sender give files the group of a shared directory. It has no capabilities, so its user must be in that
+      // group.
       ['SystemCallFilter', 'fchown'],
     ],
   });

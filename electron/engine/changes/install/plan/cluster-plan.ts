@@ -73,7 +73,7 @@ export function planCluster(input: ClusterPlanInput): PreliminaryPlan {
     peerPort: host.peerPort,
     clientPort: host.clientPort,
   }));
-  // A host that is named twice is reported alone, because further problems would only follow from it.
+  // If a host is listed twice, report only that, because other refusals would merely follow from it.
   const twice = namedTwice(input);
   if (twice.length > 0) return { name: input.name, members, puts: [], refusals: twice, warnings: [] };
   const refusals = [...refusalsOfWhole(input), ...input.hosts.flatMap((host) => refusalsOfHost(host, input))];

@@ -10,8 +10,8 @@ import {
 } from '../../../../../cluster-node/shared/formats/superblock-format.ts';
 
 /**
- * Shell lines that print the superblock of the folder in `$data`. A fence renames it, and it is the first file to move
- * when data is set aside.
+ * Shell lines that print the superblock of the folder in `$data`. They try several paths, because fencing renames the
+ * superblock, and setting data aside moves it first.
  */
 export const readSuperblockScript = `for file in "$data/superblock" "$data/${FORMER_SUPERBLOCK}" "$data"/${SET_ASIDE_PREFIX}*.part/superblock "$data"/${SET_ASIDE_PREFIX}*.part/${FORMER_SUPERBLOCK}; do
   [ -f "$file" ] && [ ! -L "$file" ] || continue

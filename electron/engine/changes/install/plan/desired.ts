@@ -139,7 +139,10 @@ function systemResources(input: DesiredStateInput): HostResource[] {
   ];
 }
 
-/** An installed node gets a unit only once its user lingers. Otherwise a pending change might never succeed. */
+/**
+ * An installed node gets a unit only once lingering is enabled for its user. Otherwise the unit could be a pending
+ * change that never succeeds.
+ */
 function wantsUnit(input: DesiredStateInput): boolean {
   return input.userUnit && (input.linger === undefined || input.onHost === undefined);
 }
@@ -266,7 +269,10 @@ function dataFolders(input: DesiredStateInput, access: (mode: number) => FileAcc
   ];
 }
 
-/** Only root can change the files' owner, and only before it writes the configuration, which the node cannot delete. */
+/**
+ * On a reinstalled host, also changes the owner of the folder's files. Only root can do that, and it does so only
+ * before it writes the configuration, which the node cannot delete.
+ */
 function nodeFolder({ place, isReinstalled }: DesiredStateInput, path: string, access: FileAccess): HostResource {
   const withFiles = isReinstalled === true && place.name === 'system';
   return { phase: 'Configuration', kind: 'folder', path, access, ...(withFiles && { withFiles }) };
@@ -349,9 +355,9 @@ function json(value: unknown): string {
 }
 
 /**
- * A node's configuration file may name the address of a member that has been removed since. That does no harm, and
- * rewriting the file would restart the node. So the entry stays until the file changes for another reason.
- * The contacts in the file `text`, if they differ from the wanted ones only in former members. Otherwise null.
+ * Returns the contacts in the configuration file `text` if they differ from `wanted` only in removed members, and
+ * otherwise null. A removed member's address does no harm, and rewriting the file would restart the node, so the entry
+ * stays until the file changes for another reason.
  */
 function equivalentContacts(
   text: string,
@@ -373,9 +379,9 @@ function contactsIn(text: string): NodeConfig['contacts'] | null {
 }
 
 /**
- * After a library is upgraded, needrestart restarts the services that use it. Ubuntu lets it do so after unattended
- * upgrades, on all hosts at about the same time and without the maintenance lock. It leaves users' own services alone.
- * needrestart still lists the node's units as outdated.
+ * Keeps needrestart from restarting the node after a library upgrade. Ubuntu runs it after unattended upgrades, on all
+ * hosts at about the same time and without the maintenance lock. It still lists the node's units as outdated. User
+ * services need no override, because needrestart ignores them.
  */
 function needrestartOverride(nodeId: string, digest: (text: string) => string): FileResource {
   const path = needrestartOverrideOf(nodeId);

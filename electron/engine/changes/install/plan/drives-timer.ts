@@ -24,7 +24,7 @@ export function absentDrivesTimer(nodeId: string): HostResource[] {
   return [
     { phase: 'Stop node', kind: 'noTimer', name: timer.name, service: service.name },
     ...absentUnitFiles(timer, service),
-    // The host is examined again before this phase. Until the timer has stopped, it may create the folder.
+    // The timer may create the folder until it is stopped, so delete it in this phase, after the host is inspected again.
     { phase: 'Remove programs', kind: 'noTree', path: folder },
   ];
 }
@@ -47,7 +47,7 @@ function serviceText(nodeId: string, node: NodePaths): string {
   return unitText({
     Unit: [
       ['Description', `Reading of SMART for the Synod node ${nodeId}`],
-      // A console of an earlier release removes the node and leaves this unit.
+      // Consoles of earlier releases leave this unit behind when they remove the node.
       ['ConditionPathExists', node.config],
     ],
     Service: [

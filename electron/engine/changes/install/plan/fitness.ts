@@ -1,6 +1,6 @@
 /**
- * Judges whether a host can run a node: platform, rights, disks and ports. A check of hosts lists all findings. A plan
- * is refused by those with a `refusal`, and warns of the others that fail.
+ * Judges whether a host can run a node: platform, privileges, disks and ports. A host check lists all findings. A plan
+ * is refused for findings that have a `refusal`, and shows the other failed findings as warnings.
  */
 import { isWildcard } from '../../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
@@ -34,7 +34,7 @@ export interface HostFitnessInput {
   readonly data: (FolderRequirement & { readonly exists: boolean }) | null;
   /** Where the node listens. */
   readonly listen: { readonly peer: string; readonly client: string };
-  /** For peers and for clients. Empty: the node listens on them already. */
+  /** The peer and client ports to check. Empty if the node already listens on them. */
   readonly ports: readonly number[];
   /** Ports of other clusters' members at the same address. */
   readonly memberPorts: readonly { readonly port: number; readonly cluster: string }[];

@@ -166,7 +166,7 @@ function shippedStep(resource: Extract<HostResource, { kind: 'shipped' }>, seen:
   const is = seen.digests.get(resource.path) ?? null;
   const size = formatBytes(resource.bytes);
   if (!entry) return { change: 'create', diff: `+ ${size}, ${describeDigest(resource.digest)}`, why: 'it is missing' };
-  // Earlier releases uploaded the seed as root. The node can use it, and this console may have no copy to send.
+  // Accept a root-owned seed, as earlier releases uploaded it. The node can use it, and this console may have no copy.
   const isEarlierSeed = resource.source === 'seed' && entry.owner === 'root' && entry.mode === 0o644;
   if (is === resource.digest) return isEarlierSeed ? null : accessStep(entry, resource.access, seen);
   return {

@@ -37,7 +37,7 @@ export interface ObservedService {
 export interface ObservedHost {
   /** User name of the login. */
   readonly login: string;
-  /** Keyed by absolute path. Missing paths do not exist. */
+  /** Keyed by absolute path. A path without an entry does not exist on the host. */
   readonly entries: ReadonlyMap<string, ObservedEntry>;
   /** SHA-256 of regular files. */
   readonly digests: ReadonlyMap<string, string>;

@@ -116,7 +116,7 @@ function othersData(where: string, owner: DataOwner, { clusterId, nodeId }: Obst
   };
 }
 
-/** Another console has restored or recovered the cluster, and could not record it. */
+/** Detects a later generation on the host: another console restored or recovered the cluster, but could not record that. */
 function laterGeneration({ place, nodeId, desired, observed, home, dataDir }: ObstacleInput): InstallObstacle | null {
   const { config, configDir } = place.node(nodeId);
   const file = desired.find((one) => one.kind === 'file' && one.path === config);
@@ -131,7 +131,10 @@ function laterGeneration({ place, nodeId, desired, observed, home, dataDir }: Ob
   };
 }
 
-/** An account that is created again may get another user ID. Only root can give it the files of the earlier account. */
+/**
+ * Detects files that the SSH user does not own. A recreated account may have a new user ID, and only root can transfer
+ * the old account's files to it.
+ */
 function ownerObstacle({ place, desired, observed }: ObstacleInput): InstallObstacle | null {
   if (place.name === 'system') return null;
   const { entries, login } = observed;
@@ -179,7 +182,7 @@ function userObstacle({ desired, observed }: ObstacleInput): InstallObstacle | n
   };
 }
 
-/** The group can read the nodes' keys. An existing group without members is reused. */
+/** Refuses an existing group that has members, because they could read the nodes' keys. An empty group is reused. */
 function groupObstacle(name: string, { groupMembers }: ObservedHost): InstallObstacle | null {
   if (groupMembers.length === 0) return null;
   return {

@@ -88,7 +88,7 @@ type Other =
   | { readonly kind: 'link'; readonly path: string; readonly to: string; readonly needsNoRestart?: boolean }
   /** An active timer of the host's systemd. */
   | { readonly kind: 'timer'; readonly name: string }
-  /** A timer that is stopped, like the service that it starts. */
+  /** A timer that is stopped, together with the service that it starts. */
   | { readonly kind: 'noTimer'; readonly name: string; readonly service: string }
   /** A socket on which the host's systemd listens. */
   | { readonly kind: 'socket'; readonly name: string }

@@ -131,7 +131,7 @@ function highestAccepted<Disk extends SalvagedDisk>(
     (one, other) => (ballotOf(other) > ballotOf(one) ? other : one),
     undefined,
   );
-  // The chosen value had a higher ballot and was lost, so this value may be an older proposal that it replaced.
+  // If the chosen value was lost and had a higher ballot, `best` may hold an older proposal that was superseded.
   const isReplaced = disks.some(({ survey }) => (rangeOf(survey.damaged, slot)?.ballot ?? 0) > ballotOf(best));
   return isChosen && isReplaced ? undefined : best;
 }

@@ -28,7 +28,7 @@ export function socketService({ socket, service, address }: SocketUnits, given: 
     [socket.path]: unitText({
       Unit: [
         ['Description', given.socketTitle],
-        // A console of an earlier release removes the node and leaves this unit.
+        // Consoles of earlier releases leave this unit behind when they remove the node.
         ['ConditionPathExists', given.node.config],
       ],
       Socket: [

@@ -32,7 +32,10 @@ export interface UnitInput {
   readonly clientPort: number;
 }
 
-/** Consoles up to 0.5.0 do not know what a downgrade is, but their plans show each line that they remove from a file. */
+/**
+ * Consoles up to 0.5.0 do not detect downgrades. But their plans show each line that they remove from a file, so this
+ * line warns the operator.
+ */
 export const DOWNGRADE_NOTE = 'A plan that removes this line is a downgrade to Synod 0.5.0 or earlier.';
 
 export function nodeUnitText(node: UnitInput): string {
@@ -74,7 +77,7 @@ function systemUnit(node: UnitInput): string {
         'ExecStopPost',
         `-/bin/sh -c ${quoteForUnit(LOG_EXIT)} ${quoteForUnit(`${place.stateDir}/${nodeLayout.exits}`)}`,
       ],
-      // For the flight recorder. In a container, the node's own /proc shows the boot id of the machine around it.
+      // The flight recorder needs the boot id. In a container, /proc shows the outer machine's boot id instead.
       ['Environment', 'SYNOD_BOOT_ID=%b'],
       ['Environment', `${DRIVES_FILE_VARIABLE}=${drivesTimerOf(node.nodeId).reading}`],
       ['Environment', `${SENDER_SOCKET_VARIABLE}=${backupSenderUnits(node.nodeId).address}`],

@@ -1,7 +1,7 @@
 /**
- * On a reinstalled host, a node cannot know that it has run before. Its peers refuse it. But a majority of such
- * founders would elect a leader among themselves, and serve an empty database under the cluster's name. Once installed,
- * such a node looks like any other, so even the first is refused: hosts may be wiped one by one. Pure.
+ * Refuses to reinstall nodes on wiped hosts. Such a node cannot know that it has run before. Its peers refuse it, but a
+ * majority of wiped founders would elect a leader and serve an empty database under the cluster's name. Hosts may be
+ * wiped one by one, and a reinstalled node looks like any other, so even the first is refused. Pure.
  */
 import * as z from 'zod';
 import { isMajority } from '../../../../../cluster-node/shared/contract/cluster/configuration.ts';
@@ -49,7 +49,7 @@ interface KnownCluster
 export function wipedMembers<Member extends SeenMember>(known: KnownCluster, members: readonly Member[]): Member[] {
   const { lifecycle, founders, beginnings, wasProvisioned } = known;
   const isCreation = lifecycle !== 'provisioned' && wasProvisioned !== true && beginnings === undefined;
-  // A creation starts no node before a majority is installed.
+  // Creating a cluster starts no node until a majority is installed.
   if (isCreation && members.every(({ holds }) => holds?.data === false)) return [];
   // On a host that was empty before a restore, the fence counts as data. Earlier releases left only the seed.
   const isLeft = ({ config, data, seed, generationId = generationIdOf(known) }: NodeFilesOnHost) =>
@@ -66,15 +66,19 @@ export function wipedMembers<Member extends SeenMember>(known: KnownCluster, mem
 export function wipedHostsRefusal(known: KnownCluster, members: readonly SeenMember[]): Advice | null {
   const emptied = wipedMembers(known, members);
   const hasMajority = isMajority(members.length - emptied.length, members.length);
-  // Only an apply finishes the restore of an earlier release, and no node can be replaced before that.
+  // A restore that an earlier release began can be finished only by an apply, and until then no node can be replaced.
   if (emptied.length === 0 || (hasMajority && isUnprovenGeneration(known))) return null;
   const refusal = describeWipedNodes(known.name, emptied, canReplace(emptied, members) ? 'replace' : 'recover');
   if (members.some(({ holds }) => holds === undefined || holds.config || holds.data)) return refusal;
-  // Destroying leaves no record. It is not offered as a remedy, because it would delete a lost cluster's CA key.
+  // A destruction leaves no record, so it can only be suspected. Do not offer it as a remedy: for a cluster that is merely
+  // lost, it would delete the CA key.
   return joinAdvice([refusal, 'If another console has destroyed the cluster, destroy it here too.']);
 }
 
-/** A replacement needs a quorum of installed nodes, and no apply installs the others before `lost` are replaced. */
+/**
+ * A replacement needs a quorum of nodes that are already installed, because an apply installs no node until the `lost`
+ * nodes are replaced.
+ */
 function canReplace(lost: readonly SeenMember[], members: readonly SeenMember[]): boolean {
   const installed = members.filter((one) => !lost.includes(one) && one.holds?.config !== false);
   return isMajority(installed.length, members.length);

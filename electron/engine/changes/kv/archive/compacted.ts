@@ -1,4 +1,4 @@
-/** Where the nodes' history ends, and what the calls that read beyond it have in common. */
+/** Finds the compaction point of the nodes' history, and has shared helpers for calls that read older revisions. */
 import type { ChangeList } from '../../../../contract/change-list.ts';
 import type { ArchiveAccess } from '../../../../contract/kv.ts';
 import { formatZonedTime } from '../../../../shared/times.ts';
@@ -66,7 +66,7 @@ export async function historyBounds(client: EtcdClient, serializable: boolean) {
   return { revision: list.revision, compaction: compactionIn(list) };
 }
 
-/** null also for nodes before 0.4.0, which cannot tell. */
+/** null: nothing was compacted, or the node predates 0.4.0 and cannot report compactions. */
 export async function lastCompaction({ nodesFor }: DataParts, asked: KeyHistoryQuery): Promise<Compaction | null> {
   try {
     const ends = await askNodes(await nodesFor(asked), (client) => historyBounds(client, Boolean(asked.asKnownBy)));

@@ -37,7 +37,10 @@ export class ArchiveGap extends FailureError {
 
 const inOrder = ({ backups }: StoredArchive) => backups.toSorted((a, b) => (a.slot ?? 0) - (b.slot ?? 0));
 
-/** A later backup is the second choice, because it contains the history that was not yet compacted when it was taken. */
+/**
+ * Prefers the last backup at or before `from`. Falls back on later backups, because a backup also contains the history
+ * that was not yet compacted when it was taken.
+ */
 export function replayPlanCovering({ from, upTo, isToEnd }: RevisionRange, usable: StoredArchive) {
   const backups = inOrder(usable);
   const base = backups.findLastIndex(({ revision }) => revision <= from);

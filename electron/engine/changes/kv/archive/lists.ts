@@ -144,7 +144,7 @@ async function walkArchive(
       }));
       if (next !== null || (loaded.fromUnixMs ?? Infinity) < (fromUnixMs ?? 0)) return next;
       upTo = Math.min(loaded.from, walk.older?.() ?? Infinity);
-      // Without a start, filling the page could replay the whole archive.
+      // Without a start time, stop early: filling the page could mean replaying the whole archive.
       if (fromUnixMs === null && walk.hasEnough() && upTo > 1) return upTo;
     } catch (error) {
       if (!(error instanceof ArchiveGap)) throw error;

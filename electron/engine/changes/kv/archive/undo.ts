@@ -88,7 +88,7 @@ async function useJoined<T>(
   } catch (error) {
     if (!isCompacted(error)) throw error;
   }
-  // A compaction has overtaken the replay and could do so again, so collect new changes during the next replay.
+  // The cluster compacted past the replayed history and could do so again, so collect new changes while retrying.
   const { revision } = await historyBounds(client, false);
   const loaded = new AbortController();
   const followed = follow(client, revision, loaded.signal);

@@ -27,7 +27,7 @@ export const hostConfinementSchema = z.object({
   selinux: z.literal('enforcing').optional(),
   /** The type of the login's processes. */
   selinuxLogin: z.string().optional(),
-  /** The boolean that forbids executable memory now: Debian's policy has the first, and Red Hat's the second. */
+  /** The SELinux boolean that currently forbids executable memory: `allow_execmem` on Debian, `deny_execmem` on Red Hat. */
   selinuxBoolean: z.enum(['allow_execmem', 'deny_execmem']).optional(),
   /** An SELinux type in the programs' path that is not meant for executables. */
   selinuxLabel: z.string().optional(),

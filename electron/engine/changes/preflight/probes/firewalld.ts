@@ -4,7 +4,10 @@ import { linesAfterPrefix } from '../../../hosts/registry/script-output.ts';
 /** Each call of firewall-cmd takes some tenths of a second. */
 const MAX_SERVICES = 30;
 
-/** Shell lines that need `root`. They ask only for the services that zones in use name, and for those that these include. */
+/**
+ * Shell lines that need the `root` function. They query only the services of zones in use, and the services that those
+ * include.
+ */
 export const firewalldScript = String.raw`if zones=$(root firewall-cmd --list-all-zones 2>/dev/null); then
   standard=$(root sed -n 's/^DefaultZone *= *//p' /etc/firewalld/firewalld.conf 2>/dev/null)
   [ -n "$standard" ] || standard=public

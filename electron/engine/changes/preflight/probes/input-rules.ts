@@ -4,19 +4,19 @@
  */
 
 /**
- * `closed`: packets are dropped unless a rule accepts them. `partly`: some packets are dropped, but this does not
- * find out which.
+ * `closed`: packets are dropped unless a rule accepts them. `partly`: some packets are dropped, but this module does
+ * not determine which.
  */
 export type FirewallInputRules = 'open' | 'closed' | 'partly';
 
 interface Chain {
   isInput: boolean;
-  /** What the chain drops of the packets that no rule accepts. null: nothing. */
+  /** Which packets the chain drops if no rule accepts them. null: it drops none. */
   drops: 'all' | 'some' | null;
   readonly leadsTo: string[];
 }
 
-/** Marks the end of the rules of each program that could read them. */
+/** Printed after the output of each program that succeeded in reading the rules. */
 const READ = '# read';
 
 /** null: no program could read the rules, or the output is incomplete. */

@@ -14,8 +14,8 @@ export interface ClockReading {
   /** Host clock minus this computer's clock, in milliseconds. null: unknown. */
   readonly offsetMs: number | null;
   /**
-   * Median offset of all hosts in this check, including this one. 0, this computer's clock, if there are fewer than
-   * three.
+   * Median offset of all hosts in this check, including this one. With fewer than three hosts it is 0, so this
+   * computer's clock is the reference.
    */
   readonly medianOffsetMs: number;
   readonly comparedHosts: number;
@@ -61,8 +61,8 @@ function describeOffset(milliseconds: number): string {
 }
 
 /**
- * Median of the known offsets. 0, this computer's clock, if there are fewer than three: of two clocks, nobody knows
- * which one is right.
+ * Median of the known offsets. With fewer than three, returns 0 and so trusts this computer's clock, because two clocks
+ * cannot show which of them is wrong.
  */
 export function medianOffset(offsets: readonly (number | null)[]): { medianOffsetMs: number; comparedHosts: number } {
   const known = offsets.filter((offset) => offset !== null);

@@ -2,7 +2,7 @@
 import type { FirewalldBlock, Firewalld } from '../probes/firewalld.ts';
 
 export interface FirewallAccess {
-  /** For senders that no rule names. `unknown`: a service that might allow it could not be read. */
+  /** The port's state for senders that no rule names. `unknown`: a service that might open the port could not be read. */
   readonly forOthers: 'open' | 'shut' | 'unknown';
   /** Senders that get through although others do not. */
   readonly only: readonly string[];
@@ -18,7 +18,10 @@ export function zoneFor({ zones, interfaces, defaultZone }: Firewalld, address: 
   return zones.find(({ words }) => words.get('interfaces')?.includes(name))?.name ?? defaultZone;
 }
 
-/** What happens to TCP connections to a port at this address of the host. Zones for sources come before the interface's. */
+/**
+ * Determines which senders can open TCP connections to this address and port. A zone that matches the sender's address
+ * takes precedence over the interface's zone.
+ */
 export function firewallAccessOf(firewalld: Firewalld, to: { address: string; port: number }): FirewallAccess {
   const name = zoneFor(firewalld, to.address);
   const main = firewalld.zones.find((zone) => zone.name === name);

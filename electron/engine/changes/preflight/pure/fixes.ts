@@ -52,7 +52,7 @@ function quoted(name: string): string {
   return /^[\w.@-]+$/.test(name) ? name : `'${name.replaceAll("'", `'\\''`)}'`;
 }
 
-/** Only adds rules, and removes none. `zone`: of firewalld. null: the default one. */
+/** Only adds rules. `zone`: the firewalld zone, or null for the default zone. */
 export function openPorts(
   firewall: 'firewalld' | 'ufw',
   ports: readonly number[],

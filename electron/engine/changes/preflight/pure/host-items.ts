@@ -94,7 +94,10 @@ function lifetimeItem({ host, gathered, probe }: HostCheckInput): CheckItem {
     : { ...item, fix: enableLingering(gathered.facts.user) };
 }
 
-/** Two users on one machine see the same nodes that are installed in `system` mode. */
+/**
+ * Reports nodes whose files are here but that belong to another host. Ignores hosts on the same machine, because all
+ * its users see the nodes that are installed in `system` mode.
+ */
 function copyItems({ host, others, members }: HostCheckInput): CheckItem[] {
   const copies = members.flatMap(({ nodeId, hostId, name, cluster }) => {
     const owner = others.find(({ view }) => view.hostId === hostId);

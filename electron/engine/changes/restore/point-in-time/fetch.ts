@@ -18,7 +18,10 @@ import { checkFetchedCopy } from '../../backup/fetched.ts';
 import { errorReasonOf } from '../../backup/scheduled.ts';
 import type { WithLocation } from './find-store.ts';
 
-/** Each batch costs a process or a command on a host, where its names must fit into one argument list. */
+/**
+ * Batches are large because each needs a process or a command on a host, but their file names must fit into one
+ * argument list.
+ */
 const BATCH_SEGMENTS = 10_000;
 
 export type FetchProgress = Omit<ReplayProgress, 'kind'>;

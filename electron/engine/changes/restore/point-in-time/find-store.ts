@@ -60,7 +60,8 @@ export async function findStoredArchive(parts: ScheduledBackupParts, given: Repl
   const candidates = await Promise.all(
     clustersMeant(parts, { request, store, notes }).map((backups) => storedOf(store, backups, listings)),
   );
-  // A cluster that was restored after losing its hosts often has the lost cluster's name and backup destination.
+  // Tell clusters of the same name apart by the target. A cluster that was restored after losing its hosts often has the
+  // lost cluster's name and backup destination.
   const fitting = candidates.filter((one) => candidates.length === 1 || generationAt(request.target, one).length > 0);
   if (fitting[0] !== undefined && fitting.length === 1) return fitting[0];
   throw whichCluster(

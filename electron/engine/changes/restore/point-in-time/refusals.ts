@@ -76,7 +76,10 @@ export function noRestorePointError(
   });
 }
 
-/** A rehearsal has no choice of revision, and the operator needs a new recovery point rather than a restore. */
+/**
+ * Replaces the advice to restore another revision. A rehearsal cannot choose a revision, and the operator needs a new
+ * recovery point rather than a restore.
+ */
 export function withRehearsalAdvice(error: unknown): unknown {
   if (!(error instanceof FailureError) || !error.failure.remedies?.some(({ kind }) => kind === 'restoreRevision'))
     return error;
@@ -84,7 +87,10 @@ export function withRehearsalAdvice(error: unknown): unknown {
   return new FailureError({ ...error.failure, nextStep, remedies: [] });
 }
 
-/** The cluster has that revision, but the destination has only the revision of that number from a discarded history. */
+/**
+ * For a revision that the cluster has but has not archived yet. The destination's revision with that number belongs to
+ * a discarded history.
+ */
 export function notArchivedYetError({ clusterName, target }: Wanted): FailureError {
   const [cause, advice] = causes.discarded;
   return new FailureError({

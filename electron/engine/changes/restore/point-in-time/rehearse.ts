@@ -51,7 +51,7 @@ async function restoreAndJudge(
   work: FetchContext,
 ): Promise<RestoreRehearsal> {
   const startedAtUnixMs = parts.clock();
-  // Taken before the listing, so that the destination must have all that the nodes report as archived.
+  // Read the nodes' reports before listing the destination, so that the listing must contain all they report as archived.
   const facts = new Map(parts.store.listClusters().map((one) => [one.clusterId, clusterFactsOf(parts, one)]));
   const stored = await findStoredArchive(parts, { ...request, cluster: owner?.clusterId ?? request.cluster, target });
   const order = { resources: parts.resources, target, to: join(work.folder, 'result') };

@@ -69,7 +69,7 @@ export async function replayToTarget(all: StoredArchive, order: Order, work: Fet
   const { resources, target, to } = order;
   const wanted = { clusterName: all.clusterName, target };
   const leftOut = new Set<StoredFile>();
-  /** The keys are names, because each host may show the same file. */
+  /** Keyed by file name, because several hosts may list the same file. */
   const flaws = new Map<string, FileDefect>();
   const unread = new Set<string>();
   // Cache the last backup, so that a bad segment does not cause another large download over a slow link.

@@ -133,9 +133,9 @@ async function writeBackup(
 type Parts = Pick<ClusterContext, 'store' | 'routes' | 'clock'>;
 
 /**
- * An idle cluster archives a segment only every ten minutes. Its nodes can vouch for the time since the last one.
- * If the cluster's log still ends where the archive does, adds the segment without entries that a node would archive
- * next. Such segments are never fetched. Slots are compared, because changes of users and leases make no revision.
+ * Extends the archive of an idle cluster, which archives a segment only every ten minutes. If the nodes confirm that
+ * their log still ends where the archive ends, adds the empty segment that a node would archive next. That segment is
+ * never fetched. Compares slots, because changes to users and leases create no revision.
  */
 async function withIdleTime(parts: Parts, stored: StoredArchive, target: RestoreTarget): Promise<StoredArchive> {
   if (target.kind !== 'time' || target.atUnixMs > parts.clock()) return stored;

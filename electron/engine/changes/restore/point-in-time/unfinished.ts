@@ -25,7 +25,10 @@ const KEPT_NOTES = 100;
 
 /** A cluster's last restore in place, by the name of its source. */
 const RUNS = { kind: 'restoreRun', schema: z.object({ name: z.string(), operationId: z.string() }) };
-/** A restore that ended before stopping a node is not unfinished, but its target keeps its meaning for this long. */
+/**
+ * A restore that ended before stopping a node does not count as unfinished. But if it is repeated within this time, its
+ * target still means the same restore point.
+ */
 const REPEATED_WITHIN_MS = 3_600_000;
 
 type Parts = Pick<ClusterContext, 'store' | 'seeds' | 'clock'>;

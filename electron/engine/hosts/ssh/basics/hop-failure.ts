@@ -2,7 +2,10 @@
 import { SshError } from './ssh-error.ts';
 import { hostLabel, type SshTarget } from './target.ts';
 
-/** Converts a jump host's failure into a failure of the target host. The jump host's key can still be trusted. */
+/**
+ * Converts a jump host's failure into a failure of the target host. The operator can still choose to trust the jump
+ * host's key.
+ */
 export function jumpHostError(target: SshTarget, error: SshError): SshError {
   return new SshError({
     kind: error.kind,
@@ -10,7 +13,7 @@ export function jumpHostError(target: SshTarget, error: SshError): SshError {
     problem: error.isAtHop ? error.problem : `jump host ${error.host}: ${error.problem}`,
     isAtHop: true,
     nextStep: error.nextStep,
-    // The jump host is not in the fleet. It is reached with the SSH client of the host behind it.
+    // Name the target host in the remedy: the jump host is not in the fleet, and uses the target's SSH client.
     remedies: error.remedies?.map((remedy) =>
       remedy.kind === 'useOpenSsh' ? { ...remedy, host: target.name } : remedy,
     ),

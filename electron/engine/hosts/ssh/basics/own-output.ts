@@ -30,7 +30,7 @@ export function hasOutputMarker(output: Buffer): boolean {
   return output.includes(LINE);
 }
 
-/** Like `outputAfterMarker`, for a stream. Each of the two streams ends with the other. */
+/** Like `outputAfterMarker`, for a stream. If either the source or the returned stream closes, the other closes too. */
 export function streamAfterMarker(source: Readable): Readable {
   const own = new OwnOutput();
   source.on('error', (error) => own.destroy(error));

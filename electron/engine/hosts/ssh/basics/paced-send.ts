@@ -1,6 +1,6 @@
 /**
- * Sends many bytes over a connection that others share. What is written waits in the buffers of kernel and routers, and
- * every later message waits behind it. So only as much is under way as has arrived in the last round trip plus `QUEUE_MS`.
+ * Sends bulk data over a shared connection. Written data queues in the kernel and in routers, and delays every later
+ * message. So the data in flight is limited to the amount that arrived during the last round trip plus `QUEUE_MS`.
  */
 import type { Writable } from 'node:stream';
 

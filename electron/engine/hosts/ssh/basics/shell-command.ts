@@ -55,7 +55,7 @@ export function posixShell(command: ShellCommand): ShellCommand {
 export function underPosixShell(command: ShellCommand): string {
   const isPlain = command === scriptFromStdin || !/['\\!\n\r]/.test(command);
   const program = isPlain ? (command === scriptFromStdin ? command : `/bin/sh -c '${command}'`) : decoding(command);
-  // Not `$$`, which fish does not have.
+  // Get the shell's process id from a child's `$PPID`, because fish has no `$$`.
   return `/bin/sh -c 'echo ${PID_MARKER} $PPID'; echo ${OUTPUT_MARKER}; exec ${program}`;
 }
 

@@ -99,7 +99,7 @@ export async function resolveSettings(
   };
 }
 
-/** Like ssh: the system reads 010.0.0.1 as 8.0.0.1, so known_hosts contains that. */
+/** Normalizes an IPv4 address, as ssh does. The system reads 010.0.0.1 as 8.0.0.1, so known_hosts lists 8.0.0.1. */
 function plainAddress(host: string): string {
   if (!/^[\d.]+$/.test(host) || !URL.canParse(`http://${host}`)) return host;
   return new URL(`http://${host}`).hostname;
@@ -222,7 +222,7 @@ function isYes(value: string): boolean {
   return ['yes', 'true'].includes(value.toLowerCase());
 }
 
-/** A number, or a name from /etc/services. Only "ssh" is in use. */
+/** Parses a port. ssh accepts any name from /etc/services, but only "ssh" is used in practice. */
 function portNumber(value: string): number {
   return value === 'ssh' ? 22 : wholeNumber('Port', value, { min: 1, max: 65_535 });
 }

@@ -22,10 +22,7 @@ export function configLines(text: string): ConfigLine[] {
   });
 }
 
-/**
- * Splits a line after the keyword, which ends at white space or one `=`. If it starts with a double quote, it ends at
- * the next one.
- */
+/** Splits a line after the keyword, which ends at white space or one `=`. A quoted keyword ends at its closing quote. */
 function keywordOf(text: string): { word: string; rest: string } {
   const end = text.search(/[ \t\r\n"=]/);
   if (end === -1) return { word: text, rest: '' };

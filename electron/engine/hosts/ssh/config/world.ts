@@ -95,7 +95,7 @@ async function succeeds(command: string): Promise<boolean> {
   } catch {
     return false;
   } finally {
-    // A program that the command left running would keep these open, and this process with them.
+    // A program that the command left running would hold these pipes open, and keep this process from exiting.
     for (const output of [child.stdout, child.stderr]) output.destroy();
   }
 }

@@ -145,7 +145,7 @@ export class Askpass {
     return login;
   }
 
-  /** Converts ssh's "user@host" to "user@address:port". If it is none of the jump hosts, returns the host itself. */
+  /** Converts ssh's "user@host" to "user@address:port". Falls back to the target host if no jump host matches. */
   #loginOf(said: string | null): string {
     const chain = jumpChainOf(this.#parts.target);
     const names = (one: SshTarget): (string | undefined)[] => [one.address, one.hostKeyAlias, one.openSsh?.alias];

@@ -77,7 +77,7 @@ export class SshChannel implements RunningShell {
   readonly close = (): void => {
     this.#sayClose();
     this.stdin.destroy();
-    // There may be no reader any more, but the end comes only after the remaining data.
+    // Drain the streams: they end only after their data has been read, and the reader may be gone.
     this.stdout.resume();
     this.stderr.resume();
   };

@@ -13,8 +13,8 @@ const REACH = 'Check the address and that the host is up and on the network; the
 const WARNING = /^.+ line \d+: (?:Unsupported option|Unable to expand user config file) /;
 
 /**
- * The configuration error that ended ssh. null: it had another reason. After this line, only the end of a jump host's
- * client can follow.
+ * The configuration error that made ssh exit, or null if it exited for another reason. The error is the last line,
+ * except for "UNKNOWN port" messages about a jump host's client exiting.
  */
 function configurationFault(lines: readonly string[]): string | null {
   const isFault = (line: string): boolean => /^.+ line \d+: |^Bad owner or permissions on /.test(line);

@@ -22,7 +22,7 @@ export function openSshLink({ control, process, host }: OpenSshLinkParts): SshLi
     const last = (await process.ended).trimEnd().split(/\r?\n/).at(-1) ?? '';
     ending = { cause: last === '' ? undefined : new Error(last) };
   });
-  // Runs after the listeners, because interrupted commands ask them for the reason.
+  // End the channels after the close listeners have run, because interrupted commands need the reason for the close.
   void ended.then(() => setImmediate(() => channels.end()));
   socket.on('error', () => {});
   return {

@@ -96,7 +96,8 @@ class Attempt {
     client.on('close', () => this.#fail(this.#errorFrom(new Error('the host closed the connection'))));
     this.#startTimer();
     if (options.stream !== undefined) this.#stage = 'greeting';
-    // The ProxyCommand may have ended while this attempt waited for a connection slot. There would be no further event.
+    // The ProxyCommand may have exited while this attempt waited for a connection slot. Its stream then emits no more
+    // events.
     if (options.stream?.destroyed === true) {
       this.#fail(this.#errorFrom(options.stream.errored ?? new Error('the tunnel to the host has closed')));
       return;

@@ -25,7 +25,7 @@ export function ssh2Link(client: Client, host: string): SshLink {
   const ended = new Promise<void>((resolve) => client.on('close', () => resolve()));
   client.on('error', (error) => (ending = { cause: error }));
   client.on('close', () => (ending ??= { cause: undefined }));
-  // ssh2 counts only answers to its keepalives as signs of life, and those may wait behind a download.
+  // Count any received data as a sign of life. ssh2 counts only keepalive replies, which may queue behind a download.
   innerOf(client)._sock?.on('data', innerOf(client)._resetKA);
   return {
     start: (command) =>
@@ -65,8 +65,8 @@ function openChannel<T>(request: (answer: ClientCallback) => void, wrap: (channe
 }
 
 /**
- * With AES-GCM, ssh2 gives Node the key for every packet. Node 24 tells a buffer from a key object by throwing two
- * errors, which costs more than the decryption.
+ * Converts ssh2's AES-GCM key to a key object once. ssh2 passes the key to Node for every packet, and for a buffer,
+ * Node 24's type check throws two errors internally, which costs more than the decryption.
  */
 export function wrapInboundKey(client: Client): void {
   const decipher = (client as unknown as { _protocol: { _decipher: { _decipherKey?: unknown } } })._protocol._decipher;

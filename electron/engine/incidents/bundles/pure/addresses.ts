@@ -3,7 +3,7 @@ import { parseAddedAddress } from '../../../../../cluster-node/shared/contract/c
 import type { AuditEntry } from '../../../../contract/audit.ts';
 
 const IPV4 = /(?<!\d\.?)\d{1,3}(?:\.\d{1,3}){3}(?!\.?\d)/;
-/** With "::", or with six groups or more, which includes MAC addresses. A time of day has neither. */
+/** Requires "::" or at least six groups, so it also matches MAC addresses, but not a time of day. */
 const IPV6 =
   /(?<![\w])(?:(?:[\da-f]{1,4}:){5,}[\da-f:]+(?<!:)|(?:[\da-f]{1,4}:){1,5}(?::[\da-f]{1,4}){1,6}|:(?::[\da-f]{1,4}){1,7})(?!\w|\.\d)/;
 

@@ -17,7 +17,7 @@ export function withoutClientNames(facts: IncidentFacts): IncidentFacts {
     given.set(name, other);
     return other;
   };
-  // A certificate's name is also its user.
+  // A certificate's name is also the client's user name, so replace both.
   const disguised = <One extends Client>(one: One): One =>
     isConsoleClient(one) ? one : { ...one, certificate: nameFor(one.certificate), user: nameFor(one.user) };
   const ofRequest = (request: ClientTraffic['slowest'][number]) => ({ ...request, client: disguised(request.client) });

@@ -26,7 +26,7 @@ function isHarmless({ sourceId, identifier, line }: JournalEntry): boolean {
   return sourceId.startsWith('n-') || (HARMLESS_PROGRAMS.test(identifier ?? '') && !QUOTES_A_COMMAND.test(line));
 }
 
-/** The entries that may name keys. */
+/** Generic titles for the kinds of audit entry whose own titles may name keys. */
 const TITLES_WITHOUT_KEYS = new Map([
   ['keyPut', 'Write a key'],
   ['keyDelete', 'Delete a key'],

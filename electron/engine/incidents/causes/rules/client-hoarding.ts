@@ -56,7 +56,7 @@ export const clientHoardingRule: CauseRule = {
       ? 'requests accumulated while writes were delayed'
       : null,
   against: (facts) => {
-    // The lists are not kept as long as the samples, and earlier releases record no holdings.
+    // The traffic lists expire before the samples, and earlier releases do not record what each client holds.
     const isRecorded = facts.nodes.every(({ traffic, samples }) => {
       const own = itemsDuring(samples, facts);
       if (own.length === 0 || own.some(({ limitedCalls }) => limitedCalls === null)) return false;

@@ -115,7 +115,7 @@ function seenOnlyByConsole(facts: IndexedFacts): DetectedCause[] {
   return episodesOf(broken).map(({ parts, ...period }) => {
     const first = parts[0]?.state ?? 'ok';
     const how = failures[first];
-    // A lossy path also drops a few probes, but the loss lasts much longer than they fail.
+    // Packet loss also drops a few probes, but then the loss lasts much longer than the probe failures.
     const isLossy =
       (first === 'dropped' || first === 'unanswered') &&
       risingEpisodes(facts, ({ tcpOutOfOrder }) => tcpOutOfOrder).some(
@@ -137,7 +137,7 @@ function seenOnlyByConsole(facts: IndexedFacts): DetectedCause[] {
   });
 }
 
-/** A probe also fails if its node was away, or if the link between the two hosts was bad. */
+/** Rules out other reasons for a failed probe, such as a node that was down or a bad link between the two hosts. */
 function hadNoOtherReason({ electionTimeoutMs }: IndexedFacts, node: NodeFacts, probe: ProbePeriod): boolean {
   const lately = periodEndingAt(probe.toUnixMs, STALE_MS);
   const links = [
@@ -148,7 +148,7 @@ function hadNoOtherReason({ electionTimeoutMs }: IndexedFacts, node: NodeFacts, 
       peers.find(({ memberSlot }) => memberSlot === probe.by.memberSlot),
     ),
   ];
-  // A call that has arrived and waits is a matter of the quorum or the disk.
+  // If the probe's call arrived and is waiting, the quorum or the disk is at fault, not the port.
   const own = itemsDuring(node.samples, lately);
   const isIdle = own.every(({ hasQuorum }) => hasQuorum) && own.some(({ pendingRequests }) => pendingRequests === 0);
   // A node whose disk is far behind refuses the call at once, so nothing waits.

@@ -114,12 +114,12 @@ function servedWhenSlow(samples: readonly TimedSample[]): number {
   return total(slowest, (calls) => calls / slowest.length);
 }
 
-/** Packet loss causes none of these. */
+/** Counts the kinds of refusal that packet loss cannot cause. */
 const refusedCalls = (one: TimedSample) =>
   total([one.unauthenticatedCalls, one.deniedCalls, one.tooLargeCalls, one.limitedCalls], (count) => count);
 
 export const clientRules = {
-  /** A short queue is how a lock works. */
+  /** A short queue at a lock is normal, so only abandoned waits count. */
   lockContended: ruleFor({
     kinds: ['abandonedLockWaits'],
     counted: 'abandoned waits for a lock',
@@ -127,7 +127,7 @@ export const clientRules = {
     symptomOf: ['lockHeld'],
     describe: (_, { who, under, count }) => `${who} gave up ${timesText(count)} in the queue of a lock${under}`,
   }),
-  /** The kernel counts retransmissions for the whole host, so the peers must be well, and the clients must have suffered. */
+  /** The kernel counts retransmissions per host, so this rule also requires healthy peer links and affected clients. */
   clientNetwork: {
     ...ruleFor({
       kinds: ['tcpRetransmits', 'tcpOutOfOrder', 'brokenConnections'],
@@ -162,7 +162,8 @@ export const clientRules = {
     describe: (facts, rise) => {
       const isSame = ({ prefix }: { prefix: string | null }) => rise.prefix === undefined || prefix === rise.prefix;
       const { prefixes, methods } = trafficInPeriod(facts.nodes, rise);
-      // An attempt is a read and a transaction. Either list may lack the row.
+      // Each attempt is one read plus one transaction. The row may be missing from either the method list or the prefix
+      // list.
       const transactions = methods.find(({ method }) => method === 'KV/Txn')?.calls.ok ?? Infinity;
       const attempts = Math.min(
         transactions,
@@ -172,7 +173,7 @@ export const clientRules = {
       return `compare-and-swap transactions of ${rise.who}${rise.under} failed ${timesText(rise.count)}`;
     },
   }),
-  /** Many leases are meant to expire, so their owner must have tried to use them afterwards. */
+  /** Many leases are meant to expire, so an expiry counts only if the owner tried to use the lease afterwards. */
   leasesExpired: ruleFor({
     kinds: ['expiredLeases'],
     counted: 'expired leases with keys',
@@ -201,7 +202,7 @@ export const clientRules = {
       const expired = clientEventsIn(facts, onset, 'expiredLeases').filter(isRead);
       if (expired.length > 0)
         return `a lease of ${dominantClient(expired).who} expired with its keys${rise.under}, and ${missed}`;
-      // A consumer that empties its own queue misses nothing.
+      // Ignore deletions by the readers themselves, such as a consumer that empties its own queue.
       const readers = new Set(clientEventsIn(facts, rise, 'emptyReads').filter(isRead).map(clientIdentityOf));
       const deleted = clientEventsIn(facts, onset, 'deletedKeys').filter(
         (row) => isRead(row) && !readers.has(clientIdentityOf(row)),

@@ -73,7 +73,7 @@ const COSTLY_MS = 100;
 const SLOW_CALL_MS = 20;
 /** This concurrency at this rate is a flood, even if the records have no quieter period for comparison. */
 const FLOOD = { concurrent: 100, perSecond: 500 };
-/** A client with fewer watches gets many events only because of what others write. */
+/** Blame a client for its watches only if it has this many. With fewer, a flood of events is due to other clients' writes. */
 const MANY_WATCHES = 1000;
 /** An event is larger than its write, because it has revisions and may have the previous value. */
 const EVENT_TO_WRITE_RATIO = 4;
@@ -178,7 +178,7 @@ function costlyReads(node: NodeFacts): (sample: TimedSample) => boolean {
   };
 }
 
-/** A request that waits behind a costly read is just as slow, so similar reads of two applications identify neither. */
+/** Returns the costliest read, unless two applications had similarly slow reads: one may only have waited behind the other. */
 function costliestRead({ slowest }: ClientTraffic): ClientTraffic['slowest'][number] | undefined {
   const reads = slowest.filter(({ method }) => method === 'KV/Range' || method === 'KV/Txn');
   const similar = reads.filter(({ tookMs }) => tookMs >= (reads[0]?.tookMs ?? 0) / 2);
@@ -274,7 +274,7 @@ function blame(
   }
   if (isByCount) return naming(main, SEND_LESS);
   if (main && copies > Math.max(1, amount)) {
-    // A watch that stays open also receives this much after a range delete, through no fault of its own.
+    // Blame the client only if it keeps reopening its watches. A range delete sends this much data to an open watch too.
     const reopensWatches =
       Math.min(total(main.rows, trafficRankings.calls), total(traffic.methods.filter(isWatch), trafficRankings.calls)) >
       Math.max(1, amount) * CALLS_PER_WATCH;

@@ -39,8 +39,9 @@ export const connectionStormRule: CauseRule = {
 };
 
 /**
- * The samples in which unusually many clients arrived. A connection is `added` when it is accepted, and opened at its first
- * request. Only a rise counts as added, because a client that connects anew for each request is load.
+ * The samples in which unusually many clients connected. A connection counts as `added` when accepted, and as opened at
+ * its first request. `added` is the net increase, because a client that reconnects for each request counts as load
+ * instead.
  */
 function arrivalsAt(node: NodeFacts): Arrivals[] {
   const starts = eventsOf(node, 'runBegan');

@@ -19,7 +19,7 @@ import { signAboveThreshold } from '../signs.ts';
 import { durationText, percentText } from '../words.ts';
 
 const STOLEN_RATIO = 0.2;
-/** A sample of ten seconds counts if half of it was bad. */
+/** Caps the span by which a sample is judged, so a ten-second sample counts if the node was starved for half of it. */
 const JUDGED_MS = 5000;
 const LEAST_DENIED_MS = 1200;
 

@@ -11,7 +11,7 @@ import { percentText } from '../words.ts';
 const NO_SPACE_RATIO = 0.995;
 /** The writes that fill a disk also slow it down, so growth of this size within this time is part of the cause. */
 const FILLING = { ratio: 0.01, ms: 60_000 };
-/** Growth before a pause of this length had another reason. */
+/** If disk usage stopped growing for this long, the earlier growth had another cause. */
 const PAUSE_MS = 15_000;
 
 export const diskFullRule: CauseRule = {

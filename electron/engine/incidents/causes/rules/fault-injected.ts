@@ -20,7 +20,7 @@ const CLOCK_DOUBT_MS = 250;
 export const faultInjectedRule: CauseRule = {
   find: (facts) => [...ofThisConsole(facts), ...ofOtherConsoles(facts)],
   against: (facts) => {
-    // A host holds pauses and packet faults, so the node does not record those of another console.
+    // Pauses and packet faults are applied on the host, so the node does not record them when another console injects them.
     const mayBeOnHost =
       signOfInterruption(facts) !== null ||
       facts.nodes.some(({ standstill }) => standstill !== null) ||

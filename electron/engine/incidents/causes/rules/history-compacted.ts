@@ -57,7 +57,8 @@ export const historyCompactedRule: CauseRule = {
     return count > 0 ? `clients asked for a compacted revision ${timesText(count)}` : null;
   },
   against: (facts) =>
-    // Earlier releases count neither limited calls nor cancelled watches. The lists expire before the samples do.
+    // Earlier releases count neither rate-limited calls nor cancelled watches. Also, the traffic lists expire before the
+    // samples.
     facts.nodes.every(({ samples, traffic }) =>
       itemsDuring(samples, facts).every(
         (sample) => sample.limitedCalls !== null && (!sample.rejectedCalls || itemsDuring(traffic, sample).length > 0),

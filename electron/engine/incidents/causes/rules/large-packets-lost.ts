@@ -38,11 +38,11 @@ export const largePacketsLostRule: CauseRule = {
     hasLinkCuts(facts) ||
     linkProblemsOf(facts).some((one) => one.flaw === 'largePackets' && periodsOverlap(one, facts)),
   against: (facts) =>
-    // Only a new handshake tests the path, and a short stall does not cause one.
+    // A stall leaves this cause possible: only a new handshake tests the path, and a short stall triggers no handshake.
     signOfInterruption(facts) === null ? ifLinksAreKnown(facts, 'No link between running nodes stalled.') : null,
 };
 
-/** A link between two followers may carry no large message. Their probes of each other's client port do. */
+/** A link between two followers may never carry a large message, but their probes of each other's client port do. */
 function unanswered(facts: IndexedFacts, period: Period) {
   return facts.nodes.flatMap((sender) => {
     const failed = probesOf(facts, sender).filter(

@@ -24,7 +24,7 @@ const MIN_WAITS = 2;
 const MIN_HELD_MS = 12_000;
 /** A lock that was released within this time before a wait is meant to change hands. */
 const TURNOVER_MS = 60_000;
-/** Standbys do not multiply, so this many additional waiters are a queue. */
+/** The number of standbys stays constant, so this many additional waiters indicate a queue. */
 const MIN_NEW_WAITERS = 2;
 
 export const lockHeldRule: CauseRule = {
@@ -59,7 +59,7 @@ function holdsIn(facts: IndexedFacts): DetectedCause[] {
       const abandoned = prefix === undefined ? waits : total(events('abandonedLockWaits'), eventCountOf);
       const waiter = dominantClient(events('abandonedLockWaits', 'lockWaitSeconds', 'busyLocks')).who;
       const waited = `${waiter} ${abandoned > 0 ? `gave up waiting for the lock ${timesText(abandoned)}` : 'waited for the lock'}`;
-      // The release is not recorded, so the hold counts as ongoing until the next wait is overdue.
+      // Nodes do not record when a lock is released, so the hold counts as ongoing until the next wait is overdue.
       const isOngoing = facts.nowUnixMs - episode.toUnixMs < MIN_HELD_MS + periodMs(episode) / (waits - 1);
       const isHarmful = abandoned > 0 || !isStandby(facts, holder);
       return {

@@ -75,7 +75,7 @@ export function memoryInUse(facts: IndexedFacts): string | null {
 /** A stall, with the samples around it that show full memory, and how long tasks waited for memory during it. */
 type Stall = Period & { readonly full: readonly TimedSample[]; readonly waitedMs: number };
 
-/** 0: unknown, or too short to account for a stall between the two samples. */
+/** The time spent waiting for memory between two samples. 0: unknown, or too short to explain a stall. */
 function waitedBetween(before: TimedSample | undefined, after: TimedSample | undefined): number {
   if (!before || !after || before.memoryWaitTotalMs === null || after.memoryWaitTotalMs === null) return 0;
   const waitedMs = after.memoryWaitTotalMs - before.memoryWaitTotalMs;

@@ -28,7 +28,7 @@ import { nodeNamesOf } from '../words.ts';
 /** A writer is named only if it sent this share of the database's size in this time before the quota was reached. */
 const FILLING = { ratio: 0.05, ms: 300_000 };
 const MOSTLY_EMPTY_RATIO = 1 / 3;
-/** For nodes that do not record their size. */
+/** The database size to assume for nodes that do not record it. */
 const SMALLEST_QUOTA_BYTES = 16 * 2 ** 20;
 /** What a node counts for a lease without keys. */
 const LEASE_BYTES = 500;
@@ -135,7 +135,7 @@ function growthBefore(facts: IndexedFacts, period: Period): Period {
 function filledByKeys(facts: IndexedFacts, period: Period): Filling {
   const traffic = withUnlistedClients(trafficInPeriod(facts.nodes, growthBefore(facts, period)));
   const source = mainLoadSource(traffic.clients, bytesReceived, total(traffic.methods, bytesReceived));
-  // The lists do not say who called which method, so the bytes of all other methods may be this client's.
+  // The traffic lists do not say which client called which method, so assume that all non-write bytes were this client's.
   const otherBytes = total(
     traffic.methods.filter(({ method }) => !WRITES.has(method)),
     bytesReceived,

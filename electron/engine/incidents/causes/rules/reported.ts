@@ -18,10 +18,10 @@ const STOPPING = [
   'clusterCreate',
   'clusterRestore',
 ];
-/** A node that is short of memory checks twice in this time which program holds it. */
+/** A node that is short of memory identifies the program that holds the memory twice within this time. */
 const NEIGHBOUR_CHECK_MS = 60_000;
 
-/** The rule of a cause that has no other evidence. `text` rules it out, if `ifKnown` allows that. */
+/** Builds the rule for a cause that only the node's own report reveals. `text` rules the cause out, subject to `ifKnown`. */
 function reported(ifKnown: typeof ifExitsAreKnown, text: string): CauseRule {
   return { find: exitsAndAlarms, against: (facts) => ifKnown(facts, text) };
 }
@@ -88,7 +88,7 @@ export const alarmRaisedRule: CauseRule = {
   explainsNothing: true,
 };
 
-/** A node that has nothing to write runs on. Only its record has ended. */
+/** Detects a read-only disk under a node that keeps running because it has no writes. Only its flight record has stopped. */
 function readOnlyDisk(node: NodeFacts): DetectedCause[] {
   const { present, samples, lastRun, readAtUnixMs, name, hostName } = node;
   if (!present?.isDiskReadOnly || lastRun !== null) return [];

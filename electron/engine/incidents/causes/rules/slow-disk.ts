@@ -79,7 +79,7 @@ function slowEpisodes(node: NodeFacts, limitMs: number): Episode<TimedSample>[] 
 function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<TimedSample>): DetectedCause {
   const longestMs = highest(episode.parts, ({ longestSyncMs }) => longestSyncMs) ?? 0;
   const medianMs = median(episode.parts, typicalMs) ?? 0;
-  // The median knows only the syncs that ended.
+  // The median covers only completed syncs, so check the longest sync too.
   const isSteady = medianMs >= SLOW_MS.atLeast && longestMs < Math.max(DISK_HANGS_AFTER_MS, medianMs * 2);
   const did = isSteady ? `took ${durationText(medianMs)} per sync` : atLongest(longestMs);
   const device = deviceVerdict(episode.parts, isSteady ? medianMs : longestMs);

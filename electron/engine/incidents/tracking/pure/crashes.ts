@@ -12,7 +12,7 @@ const SAME_SERIES_MS = 600_000;
 /** Two readings of a record may differ by this much in the time of the same crash. */
 const SAME_CRASH_MS = 250;
 const MAX_CRASHES = 200;
-/** A node that stays down also has a symptom of its own, so its crash is given this length until it is back. */
+/** The length of a crash while its node is still down. The time that the node stays down is a separate symptom. */
 const STILL_DOWN_MS = 1000;
 const MAINTENANCE_DOUBT_MS = 10_000;
 
@@ -81,7 +81,8 @@ export function joinSeries(known: TrackedSymptom, found: TrackedSymptom): Tracke
     isEndKnown,
     text: latest,
   } = found.seenAtUnixMs > known.seenAtUnixMs ? found : known;
-  // Another console's kill may become known only after the exit. One real crash names the whole series.
+  // Another console's kill may become known only after the exit. If any exit was a real crash, the series is titled as a
+  // crash.
   const kills = crashes.filter(({ isKill }) => isKill).length;
   const hasOnlyKills = kills === crashes.length;
   const named = [known, found].find((one) => one.crashes?.every(({ isKill }) => isKill) === hasOnlyKills) ?? known;

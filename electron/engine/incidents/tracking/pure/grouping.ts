@@ -66,7 +66,10 @@ const spanOf = (symptoms: readonly TrackedSymptom[]): Period => ({
   toUnixMs: Math.max(...symptoms.map(endOf)),
 });
 
-/** With two causes, one outage changes its symptoms as the leader moves, and lets a few writes through in between. */
+/**
+ * Merges the phases of one outage. An outage with two causes changes symptoms as the leader moves, and may let a few
+ * writes through in between.
+ */
 function withPhasesJoined(groups: readonly SymptomGroup[], all: readonly TrackedSymptom[]): SymptomGroup[] {
   const spans = new Map(groups.map((group) => [group, spanOf(group)]));
   const joined: SymptomGroup[] = [];

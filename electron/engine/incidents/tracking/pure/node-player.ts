@@ -115,7 +115,7 @@ function alarmPlayerOf(events: readonly RecordedEvent[]): (atUnixMs: number) => 
   };
 }
 
-/** An alarm may have been raised before the events that were read. The samples show two of them all the same. */
+/** Adds the two alarms that a sample also reveals, because they may have been raised before the events that were read. */
 function withFigures(alarms: Alarm[], { isDiskFull, isMemoryShort }: RecordedSample): Alarm[] {
   const shown: Alarm[] = [
     ...(isDiskFull === 1 ? [{ kind: 'diskFull', text: 'Its disk is full.' } as const] : []),

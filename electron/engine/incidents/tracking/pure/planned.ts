@@ -44,8 +44,8 @@ export interface PlannedWorkContext {
 }
 
 /**
- * Maintenance excuses the problems of its host, and the fault tolerance lost with that host alone. It never excuses
- * effects on clients. `missing`: the hosts of the voters that do not work.
+ * Maintenance on a host excuses that host's problems, and lost fault tolerance if no other host is missing. It never
+ * excuses effects on clients. `missing`: the hosts of the voters that do not work.
  */
 export function isDueToMaintenance(trouble: HealthProblem, hostId: string, missing: readonly string[]): boolean {
   return trouble.hostId === hostId || (trouble.kind === 'noMargin' && missing.every((one) => one === hostId));

@@ -34,7 +34,7 @@ export function recordedEvidence(
       absence,
       alarms,
     } = state;
-    // A node whose disk hangs or is full may have lost its record of that.
+    // A node whose disk hangs or is full may be unable to record that, so fall back on its peers' reports.
     const hearsay = reported.find((peer) => peer.memberSlot === memberSlot);
     const pendingMs = sample?.longestSyncMs ?? (hearsay?.heartbeats ? (hearsay.syncMs ?? 0) : 0);
     return {
@@ -56,8 +56,8 @@ export function recordedEvidence(
       pauseMs: sample?.longestPauseMs ?? undefined,
     };
   });
-  // The leader knows who was a member then. Those that have left since have no record here.
-  // If the leader is one of them, its followers know.
+  // Take the membership at that time from the leader's sample, because members that have since left have no record here. If
+  // the leader itself has left, use a follower's sample.
   const hasLeft = (slot: number | null) => Boolean(slot) && !nodes.some(({ memberSlot }) => memberSlot === slot);
   const witness =
     leader ?? states.find(({ sample }) => sample && reachesQuorum(sample) && hasLeft(sample.believedLeader));

@@ -43,7 +43,7 @@ export function replaySymptoms(given: SymptomReplayInput): readonly TrackedSympt
     hasBegun ||= situation.quorum.hasQuorum === true && missingIn(situation).length === 0;
     if (!hasBegun) continue;
     const troubles = [
-      // Records that are missing are no incident.
+      // A missing record is not an incident.
       ...healthProblemsOf({ situation, findings }).filter(({ kind }) => kind !== 'silence'),
       ...hosts.flatMap((play) => play(atUnixMs)),
     ];
@@ -81,7 +81,10 @@ function isBlurred(nodes: readonly NodeRecording[], atUnixMs: number): boolean {
   return nodes.some(({ samples }) => samples.some((one) => one.transitions !== 0 && isCoarseSample(one) && holds(one)));
 }
 
-/** An old sample stands for ten seconds. If nothing is wrong in the first of them, it is not judged again. */
+/**
+ * Returns a judge that caches healthy verdicts. An old sample covers ten seconds, and is not judged again if its first
+ * second was healthy.
+ */
 function judgeOf(given: SymptomReplayInput) {
   let calm: { readonly states: readonly ReplayedNodeState[]; readonly verdict: HealthVerdict } | null = null;
   return (
@@ -133,7 +136,10 @@ function paceOf(
   };
 }
 
-/** A summary keeps its worst second, so one spike would look like ten slow seconds. It counts if its median is slow. */
+/**
+ * A ten-second summary keeps its worst second, so one spike would look like ten slow seconds. Use its p99 only if its
+ * median is slow too.
+ */
 function latencyOf(
   { spanMs, commitP50Ms, commitP99Ms }: RecordedSample,
   { trend, thresholds }: SymptomReplayInput,

@@ -23,7 +23,7 @@ export interface IncidentSearch {
   })[];
   readonly createdAtUnixMs: number;
   readonly thresholds: IncidentThresholds;
-  /** Times at which an operation stopped excusing a problem. The nodes do not know them. */
+  /** The times at which an operation's grace period ended. The nodes do not know these times. */
   readonly deadlines: readonly number[];
 }
 
@@ -67,7 +67,7 @@ export function searchBatchesOf(windows: readonly Period[], overlapMs: number): 
   return batches;
 }
 
-/** The times of which fewer than `quorum` nodes have a record. A record that could not be read may have any time. */
+/** The periods that fewer than `quorum` nodes have recorded. An unreadable record is assumed to cover the whole period. */
 export function unrecordedPeriods({ period, surveys, createdAtUnixMs }: IncidentSearch, quorum: number): Period[] {
   const recorded = surveys.flatMap(({ problem, recorded: own }) => (problem === null ? mergePeriods(own) : [period]));
   return uncoveredPeriods(period, periodsWithOverlap(quorum, recorded)).filter(

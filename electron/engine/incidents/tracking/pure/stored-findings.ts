@@ -22,7 +22,7 @@ import { fittingTitle } from '../../causes/report.ts';
 import { SAMPLE_SKEW_MS } from '../../causes/sentence.ts';
 import { MAX_TIMELINE_LINES } from '../../causes/timeline.ts';
 
-/** The coarsest samples date an event this inexactly. */
+/** The timing error of an event in the coarsest samples. */
 const COARSE_MS = 60_000;
 /** The leading problem leaves this many lines of the timeline to the others. */
 const RESERVED_LINES = 4;

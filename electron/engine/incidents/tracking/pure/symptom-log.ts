@@ -12,7 +12,7 @@ export interface ProblemSnapshot {
   readonly troubles: readonly HealthProblem[];
   /** Whether the state of this problem is currently unknown. Its symptom then stays open. */
   readonly isUnknown: (symptom: Pick<Symptom, 'kind' | 'clusterId' | 'hostId'>) => boolean;
-  /** Whether an operator's plan accounts for this problem. It then opens no symptom, but keeps one open. */
+  /** Whether planned work explains this problem. A planned problem opens no symptom, but keeps an existing one open. */
   readonly isPlanned: (trouble: HealthProblem) => boolean;
   /** Whether a fault is active. The short faults of a drill do not count as a recurring problem. */
   readonly isInjected?: (trouble: HealthProblem) => boolean;
@@ -34,7 +34,7 @@ interface Tracked {
 const RENEW_MS = 10_000;
 /** If two checks are further apart than this, the time between them counts as unobserved. */
 const GAP_MS = 15_000;
-/** An alert waits this many times as long as an incident. Both detect a recurrence at the same time. */
+/** Alerts wait this many times as long as incidents. The factor lets both detect a recurring problem at the same time. */
 const ALERT_FACTOR = 2;
 const UNREPORTED = { isRead: false, told: 'nothing' } as const;
 
@@ -125,8 +125,8 @@ export class SymptomLog {
   }
 
   /**
-   * Adds the symptoms that recordings show for a time that this log did not see, which ended at `blindUpToUnixMs`.
-   * One that touches a known symptom corrects its times. Adding the same ones again changes nothing.
+   * Adds the symptoms found in recordings of an unobserved period that ended at `blindUpToUnixMs`. If a symptom touches
+   * a known one, it corrects that symptom's times instead. Idempotent.
    */
   merge(recorded: readonly TrackedSymptom[], blindUpToUnixMs: number): void {
     for (const found of recorded.toSorted(newestFirst).reverse()) {
@@ -153,7 +153,7 @@ export class SymptomLog {
     this.put([...same.reverse(), found].reduce(joinSeries));
   }
 
-  /** Recordings are searched newest first, so the end of a long symptom may be found before its connection to the start. */
+  /** Joins two parts of one long symptom. Recordings are searched newest first, so its end may be found before its middle. */
   #join(earlier: TrackedSymptom, later: TrackedSymptom): void {
     const { seenAtUnixMs, endedAtUnixMs, isEndKnown } = later;
     this.symptoms = this.symptoms.filter((one) => one !== later);
@@ -197,7 +197,7 @@ export class SymptomLog {
   }
 }
 
-/** An outage that ends with an election is named after its lost quorum. */
+/** Keeps the worst condition so far, so that an outage that ends with an election is still named after its lost quorum. */
 function worstOf({ condition, past }: TrackedSymptom, now: HealthProblem): Pick<TrackedSymptom, 'condition' | 'past'> {
   const wasWorse = condition !== undefined && conditionNames.indexOf(condition) < conditionNames.indexOf(now.condition);
   return wasWorse ? { condition, past } : { condition: now.condition, past: now.past };

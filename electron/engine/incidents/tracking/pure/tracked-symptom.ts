@@ -13,7 +13,7 @@ export const trackedSymptomSchema = incidentSchema.omit({ symptoms: true }).exte
 });
 export type TrackedSymptom = z.infer<typeof trackedSymptomSchema>;
 
-/** 0.4.0 reports the whole fleet file as corrupt if it meets the kind `growth`, so that kind is stored as a flag. */
+/** Release 0.4.0 reports the whole fleet file as corrupt if it finds the kind `growth`, so that kind is stored as a flag. */
 export function toStoredSymptom(symptom: TrackedSymptom): z.input<typeof storedSymptomSchema> {
   return symptom.kind === 'growth' ? { ...symptom, kind: 'alarm', isGrowth: true } : symptom;
 }

@@ -69,7 +69,7 @@ export function currentProblems(fleet: Fleet, health: readonly HostHealthSummary
   return { atUnixMs, troubles, isUnknown, isPlanned: isAccountedFor, isInjected, isLate };
 }
 
-/** The console lacks a node's sample, and no peer that reports misses the node. */
+/** Whether a node's sample is merely late: the console lacks it, but no peer reports the node as silent. */
 function isOnlyLate({ condition, clusterId, hostId }: HealthProblem, cluster: ClusterView): boolean {
   if (clusterId !== cluster.clusterId || (condition !== 'nodeSilent' && condition !== 'nodeUnreported')) return false;
   const slot = cluster.nodes.find((node) => node.hostId === hostId)?.memberSlot;
@@ -102,7 +102,7 @@ function circumstancesOf(cluster: ClusterView, atUnixMs: number, { observedOf, t
     fromUnixMs: operation.startedAtUnixMs,
     toUnixMs: operationEndTime(operation, atUnixMs) ?? atUnixMs,
   }));
-  // The operation that creates a cluster may be a larger one, which does not name it.
+  // The cluster may be created as part of a larger operation, which does not name the cluster.
   if (cluster.lifecycle === 'provisioning')
     acts.push({ kind: 'clusterCreate', nodeId: null, fromUnixMs: cluster.createdAtUnixMs, toUnixMs: atUnixMs });
   const nodes = cluster.nodes.map(({ nodeId, hostId, condition }) => ({

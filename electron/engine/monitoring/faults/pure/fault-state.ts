@@ -19,7 +19,7 @@ export interface KnownFault {
   readonly view: FaultView;
   /** Keyed by node id: the latest time at which its lease ends, on the engine's clock. */
   readonly endsAtUnixMs: ReadonlyMap<string, number>;
-  /** Keyed by node id: older observations say nothing about the fault. */
+  /** Keyed by node id: when the fault last changed on that node. Observations from before that time are ignored. */
   readonly changedAtUnixMs: ReadonlyMap<string, number>;
   /** The fault certainly began no later than this. Missing: no node has confirmed it yet. */
   readonly heldSinceUnixMs?: number;
@@ -143,7 +143,7 @@ export function withNodeTimes(
   const isEndReported = view.nodes.every(
     ({ nodeId, state }) => state === 'failed' || ends.some((end) => end.nodeId === nodeId),
   );
-  // A fault that ends the node's process remains active on its host.
+  // A fault that kills the node's process stays active on the host, so ignore the node's end event.
   const endsAt =
     isEndReported && view.disables !== 'process' ? ends.map(({ atUnixMs }) => atUnixMs) : [view.endedAtUnixMs];
   return {

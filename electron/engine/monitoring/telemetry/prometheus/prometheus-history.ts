@@ -20,7 +20,7 @@ export async function prometheusHistory(
   const first = Math.floor(question.fromUnixMs / 1000);
   const to = Math.max(first, Math.floor(question.toUnixMs / 1000));
   const stepSeconds = Math.max(1, Math.ceil((to - first) / (question.maxPoints - 1)));
-  // The last row is the end of the period. Otherwise a year would lack up to its last 15 hours.
+  // Align the rows so that the last one is at the period's end. Otherwise a one-year query could miss its last 15 hours.
   const from = first + ((to - first) % stepSeconds);
   const rows = Array.from({ length: Math.floor((to - from) / stepSeconds) + 1 }, (_, row) => from + row * stepSeconds);
   const windowSeconds = Math.max(4 * stepSeconds, MIN_WINDOW_SECONDS);

@@ -51,8 +51,9 @@ export class RowLayout {
   }
 
   /**
-   * A row's values, with its gaps filled from `more`. null: that adds nothing. A cluster's figures come from several
-   * nodes, so each can be missing alone. In other rows a missing value means that there was nothing to measure.
+   * Returns a row's values with its gaps filled from `more`, or null if `more` adds nothing. Only cluster rows are
+   * filled value by value, because their figures come from several nodes. In other rows, a missing value means that
+   * there was nothing to measure.
    */
   filled(
     from: DataView,

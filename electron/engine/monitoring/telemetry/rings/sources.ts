@@ -100,7 +100,7 @@ export const nodeMetricSources: Record<MetricName<'node'>, Source<NodeSample, No
   },
   // A recorded sample has a hundred ticks, so the longest delay is the 99th percentile.
   eventLoopLagMs: { live: 'eventLoopLagMs', recorded: 'longestPauseMs' },
-  // Older nodes report the data folder under etcd's name, which newer ones use for memory.
+  // Older nodes report the data folder's size under etcd's metric name, which newer nodes use for memory.
   dataBytes: {
     live: 'dataBytes',
     recorded: 'dataBytes',

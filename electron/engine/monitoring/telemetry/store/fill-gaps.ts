@@ -1,4 +1,4 @@
-/** Adds past seconds to the history file. Known values stay, but an interval gains the outage of a missed second. */
+/** Adds past seconds to the history file. Known values are kept, but an outage in an added second is merged into its interval. */
 import type { DatabaseSync } from 'node:sqlite';
 import type { MetricSubjectKind } from '../../../../contract/metrics.ts';
 import { rowLayoutOf, type RowLayout } from '../rings/row-layout.ts';

@@ -92,7 +92,7 @@ export class HistoryFile {
   /** Adds past seconds where nothing is known. Throws SQLite's error. */
   addPast({ seconds, news }: { seconds: readonly BackfillSecond[]; news: readonly MetricSubject[] }): void {
     this.#writeWith(news, () => fillGaps({ database: this.#database, kinds: this.#kinds }, seconds));
-    // An unfinished interval replaces its row in the file when it ends.
+    // Also add the outages to the unfinished intervals, which overwrite their rows in the file when they end.
     for (const { tier, begin, rollups } of this.#intervals)
       for (const { rows } of seconds.filter(({ at }) => intervalStart(tier, at) === begin))
         for (const row of unpackRows(rows)) rollups.get(row.subjectId)?.addOutage(row.view, row);

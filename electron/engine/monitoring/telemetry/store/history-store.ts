@@ -121,7 +121,7 @@ export class HistoryStore {
       at: frame.atUnixMs / 1000,
       rows: packFrame(frame, ({ subject }) => this.#idOf(subject)),
     }));
-    // The new subjects stay in the list, because this request may be refused.
+    // Keep the new subjects in `#news`, because this request may be refused.
     await this.#ask({ about: 'gaps', seconds, news: this.#news });
   }
 

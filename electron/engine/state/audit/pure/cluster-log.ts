@@ -71,8 +71,9 @@ export function operatorStopsIn(log: readonly LocalAuditEntry[]): Map<string, No
 }
 
 /**
- * The entries that belong on the hosts, oldest first: the last stop or start of each of these nodes, and then the newest.
- * Signed entries have a right to half of the space, so that a host cannot push them out with entries of its own.
+ * The entries that belong on the hosts, oldest first: the last stop or start of each of these nodes, plus the newest
+ * entries. Half of the space is reserved for signed entries, so that a host cannot push them out with entries of its
+ * own.
  */
 export function retainedAuditEntries(log: readonly LocalAuditEntry[], nodeIds: readonly string[]): LocalAuditEntry[] {
   const newestFirst = log.toSorted((a, b) => b.entry.startedAtUnixMs - a.entry.startedAtUnixMs);

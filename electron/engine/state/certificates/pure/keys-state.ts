@@ -34,7 +34,7 @@ const sentences = {
     'The nodes still trust a CA whose key is not on this computer. Distribute the new files to all clients, then finish the replacement.',
 } as const;
 
-/** Finishing here would drop the newer authority, and with it every client that has moved. */
+/** Finishing the rotation on this console would drop the newer CA, and lock out every client that has switched to it. */
 export function supersededCaAdvice(cluster: string): Advice {
   return advice(
     "Another console started to replace the cluster's CA, and the new key is not on this computer. Finish the replacement there. If that console is lost, install a new CA: clients keep working.",

@@ -21,7 +21,7 @@ function notesOf({ lastApplied, pendingSettings }: WithSettings) {
   return (lastApplied && pendingSettings) ?? { shared: [], conflicts: [] };
 }
 
-/** A change that was taken back is not pending. A value that the operator saves again is no conflict any more. */
+/** Saves `wanted` as pending. A reverted change is no longer pending, and saving a new value clears that setting's conflict. */
 export function withPendingSettings(cluster: StoredCluster, wanted: Applied): StoredCluster {
   const { lastApplied = configuredOf(cluster) } = cluster;
   if (changedSettingNames(lastApplied, wanted).length === 0)
@@ -33,7 +33,10 @@ export function withPendingSettings(cluster: StoredCluster, wanted: Applied): St
   return { ...cluster, ...wanted, lastApplied, pendingSettings };
 }
 
-/** For the record. Saved settings concern other consoles only once a change has begun to send them to the nodes. */
+/**
+ * The settings for the cluster's record. Other consoles see saved settings only once a change has begun to send them to
+ * the nodes.
+ */
 export function withSharedSettings(cluster: StoredCluster): StoredCluster {
   return cluster.lifecycle === 'provisioned' ? { ...cluster, ...cluster.lastApplied, lastApplied: undefined } : cluster;
 }

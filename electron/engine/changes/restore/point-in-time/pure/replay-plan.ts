@@ -52,7 +52,7 @@ export interface NoReplayPlan {
   readonly after: ArchivePosition | null;
 }
 
-/** The backup of an earlier release names no generation, and stands alone. */
+/** Backups of earlier releases name no generation, so each counts as a generation of its own. */
 export function positionOfBackup({
   name,
   generationId = name,
@@ -137,7 +137,7 @@ export function planReplayTo<B extends Note, P extends ArchivedSegment>(
   const end =
     target.kind === 'latest' ? marks.at(-1) : possibleEnds(target, marks).find((mark) => compared(mark, target) >= 0);
   if (end === undefined) return noRoute(target, { all, usable });
-  // A backup at exactly this revision may have been taken hours later, with different users, roles and leases.
+  // Prefer an earlier backup: one at exactly this revision may be hours newer, with different users, roles and leases.
   const before = target.kind === 'revision' ? { ...target, revision: target.revision - 1 } : target;
   for (const backup of new Set([before, target].map((upTo) => baseOf(upTo, end.generationId, usable)))) {
     const pieces = backup && segmentsTo({ target, end }, backup, usable.pieces);
@@ -146,7 +146,10 @@ export function planReplayTo<B extends Note, P extends ArchivedSegment>(
   return noRoute(target, { all, usable });
 }
 
-/** A position with a timestamp in the future does not include all writes up to that time. */
+/**
+ * For a time target, drops positions that are dated later than their successors. Such a timestamp was in the future, so
+ * the position does not include all writes up to that time.
+ */
 function possibleEnds(target: RestoreTarget, marks: readonly ArchivePosition[]): ArchivePosition[] {
   let earliestUnixMs = Infinity;
   const isDatedRight = ({ atUnixMs }: ArchivePosition) =>
@@ -177,7 +180,7 @@ function segmentsTo<P extends ArchivedSegment>(
   return row.slice(0, settled === -1 ? undefined : settled).filter(hasNews);
 }
 
-/** No older backup gets further, because it needs the same segments and more. */
+/** The newest backup at or before the target. An older backup would not help: it needs the same segments and more. */
 function baseOf<B extends Note>(
   target: RestoreTarget,
   generationId: string,

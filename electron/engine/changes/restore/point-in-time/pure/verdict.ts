@@ -3,7 +3,7 @@ import { formatDuration, roundDuration } from '../../../../../../cluster-node/sh
 import type { RestoreRehearsal } from '../../../../../contract/rehearsal.ts';
 import type { ArchivePosition } from './replay-plan.ts';
 
-/** An idle cluster archives a segment every ten minutes. The rest allows for transfers and clock skew. */
+/** An idle cluster archives a segment every ten minutes. The other five minutes allow for transfers and clock skew. */
 const MAX_LAG_MS = 900_000;
 const BACK_UP = 'Run a backup test, which takes a new backup, and rehearse again.';
 
